@@ -43,6 +43,7 @@
     <module>engine/node</module>
     <module>engine/grpc</module>
     <module>engine/pages</module>
+    <module>engine/front</module>
     <module>engine/v2</module>
     <module>engine/server</module>
     <module>backends/memory</module>
@@ -579,6 +580,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-engine-pages</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-front</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -44,7 +44,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-v2</artifactId>
+      <artifactId>quorate-engine-front</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -81,6 +81,11 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-discovery-service</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-v2</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

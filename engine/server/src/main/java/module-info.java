@@ -16,14 +16,15 @@ module io.quorate.engine.server {
     requires transitive io.quorate.discovery.service;
     requires io.quorate.engine.bolt;
     requires io.quorate.engine.datadir;
+    requires io.quorate.engine.front;
     requires io.quorate.engine.grpc;
     requires io.quorate.engine.metrics;
     requires io.quorate.engine.pages;
-    requires io.quorate.engine.v2;
     requires io.quorate.spi.discovery;
 
     exports io.quorate.engine.server;
 
+    uses io.quorate.engine.front.FrontEnd;
     uses io.quorate.spi.audit.AuditProvider;
     uses io.quorate.spi.discovery.DiscoveryProvider;
     uses io.quorate.spi.storage.StorageProvider;

@@ -102,7 +102,7 @@ final class Configuration {
                         new HashSet<>(values.list("cors")),
                         new HashSet<>(values.list("host-whitelist")),
                         values.bool("enable-grpc-gateway"),
-                        values.bool("enable-v2"),
+                        FrontEndChoice.of(values),
                         registry()),
                 security(range),
                 auth(),

@@ -24,12 +24,12 @@ import io.quorate.api.tls.CommonName;
 import io.quorate.discovery.service.RegistryPages;
 import io.quorate.engine.calls.AuditTrail;
 import io.quorate.engine.calls.Oversight;
+import io.quorate.engine.front.Host;
 import io.quorate.engine.grpc.ServiceSettings;
 import io.quorate.engine.grpc.Services;
 import io.quorate.engine.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.pages.Rest;
-import io.quorate.engine.v2.V2Api;
 
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
@@ -68,7 +68,7 @@ final class ClientListeners implements AutoCloseable {
     private final Oversight oversight;
     private final List<ServerServiceDefinition> services;
 
-    /** The same services as JSON, and the v2 API. */
+    /** The same services as JSON, and the front ends. */
     private final HttpCalls calls;
 
     private final Optional<RegistryPages> registry;
@@ -93,6 +93,7 @@ final class ClientListeners implements AutoCloseable {
             Secrets secrets,
             Node node,
             Rest rest,
+            ChosenFrontEnds frontEnds,
             MetricRegistry metrics,
             Oversight oversight,
             CompletableFuture<Void> joined,
@@ -107,12 +108,12 @@ final class ClientListeners implements AutoCloseable {
         this.oversight = oversight;
         this.services = Services.all(node, serviceSettings(), oversight, metrics);
         HttpCalls json = config.web().gateway() ? gateway() : HttpCalls.NONE;
-        HttpCalls v2 = config.web().v2() ? v2() : HttpCalls.NONE;
-        this.calls =
+        HttpCalls guarded =
                 new GuardedCalls(
-                        json.or(v2),
+                        json,
                         new KnownHosts(config.web().hostWhitelist()),
                         new Cors(config.web().corsOrigins()));
+        this.calls = guarded.or(frontEnds.open(host(frontEnds)));
         this.registry = config.web().registry().map(this::registry);
     }
 
@@ -145,8 +146,15 @@ final class ClientListeners implements AutoCloseable {
         return new Gateway(services, messageBytesMax(config.limits()), this::isMisleading);
     }
 
-    private HttpCalls v2() {
-        return V2Api.of(node, config.auth().bcryptCost(), certificateUser(), oversight);
+    private Host host(ChosenFrontEnds frontEnds) {
+        return new Host(
+                node,
+                metrics,
+                oversight,
+                this::gateway,
+                config.auth().bcryptCost(),
+                certificateUser(),
+                frontEnds::installation);
     }
 
     /**

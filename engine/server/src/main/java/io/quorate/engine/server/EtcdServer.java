@@ -53,6 +53,7 @@ public final class EtcdServer implements AutoCloseable {
     private EtcdServer(
             ServerConfig config,
             PluginRegistry plugins,
+            ChosenFrontEnds frontEnds,
             DataDirectory directory,
             InitialCluster cluster,
             Optional<RunningCluster> running,
@@ -88,7 +89,15 @@ public final class EtcdServer implements AutoCloseable {
                 new Rest(node, metrics, config.web().corsOrigins(), config.web().hostWhitelist());
         this.clients =
                 new ClientListeners(
-                        config, secrets, node, rest, metrics, oversight, ready, closing::get);
+                        config,
+                        secrets,
+                        node,
+                        rest,
+                        frontEnds,
+                        metrics,
+                        oversight,
+                        ready,
+                        closing::get);
         config.features().forEach(this::show);
     }
 
@@ -188,6 +197,7 @@ public final class EtcdServer implements AutoCloseable {
         Listener.probe(addresses.listenAllClient(), reusePort);
         Listener.probe(addresses.listenMetrics(), reusePort);
         PluginRegistry plugins = StartException.in(() -> plugins(config));
+        ChosenFrontEnds frontEnds = new ChosenFrontEnds(config, plugins);
         InitialCluster cluster = Discovery.find(config, plugins, directory.fresh());
         LoggedSettings.log(config, directory.fresh(), cluster);
         Optional<RunningCluster> running =
@@ -198,8 +208,8 @@ public final class EtcdServer implements AutoCloseable {
         try {
             server =
                     new EtcdServer(
-                            config, plugins, directory, cluster, running, secrets, metrics,
-                            oversight);
+                            config, plugins, frontEnds, directory, cluster, running, secrets,
+                            metrics, oversight);
         } catch (RuntimeException | Error e) {
             oversight.audit().ifPresent(AuditTrail::close);
             throw e;

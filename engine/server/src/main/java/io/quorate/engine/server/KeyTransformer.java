@@ -1,9 +1,10 @@
 package io.quorate.engine.server;
 
+import io.quorate.api.text.JsonWriter;
 import io.quorate.engine.state.KeyRows;
 import io.quorate.engine.state.KeyValue;
+import io.quorate.engine.tree.Tree;
 import io.quorate.engine.tree.TreeNode;
-import io.quorate.engine.v2.KeyJson;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.BufferedOutputStream;
@@ -64,11 +65,29 @@ final class KeyTransformer implements AutoCloseable {
      */
     void send(String path, TreeNode node) throws IOException {
         try {
-            nodes.write((KeyJson.node(path, node, time) + "\n").getBytes(StandardCharsets.UTF_8));
+            nodes.write((json(path, node) + "\n").getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             unread = true;
             finish();
         }
+    }
+
+    private String json(String path, TreeNode node) {
+        JsonWriter json = JsonWriter.likeGo().beginObject();
+        String key = path.startsWith(Tree.KEYS) ? path.substring(Tree.KEYS.length()) : path;
+        if (!key.isEmpty()) json.name("key").value(key);
+        switch (node) {
+            case TreeNode.File file -> json.name("value").value(file.value());
+            case TreeNode.Directory _ -> json.name("dir").value(true);
+        }
+        if (node.expires() != 0) {
+            json.name("expiration").value(Instant.ofEpochSecond(0, node.expires()).toString());
+            long ttl = Math.ceilDiv(node.expires() - time, TimeUnit.SECONDS.toNanos(1));
+            if (ttl != 0) json.name("ttl").value(ttl);
+        }
+        if (node.modified() != 0) json.name("modifiedIndex").unsigned(node.modified());
+        if (node.created() != 0) json.name("createdIndex").unsigned(node.created());
+        return json.endObject().toString();
     }
 
     private void read(Consumer<KeyValue> keys) {

@@ -216,22 +216,45 @@ public record ServerConfig(
      * @param hostWhitelist names that requests may have in their Host header; {@code *} for all
      *     (FL-74)
      * @param gateway whether the API is served as JSON (GW-01)
-     * @param v2 whether the v2 API is served (FX-01)
+     * @param frontEnds what else is served, such as the v2 API (FX-01)
      * @param registry for members of new clusters, where there is one (DS-10)
      */
     public record Web(
             Set<String> corsOrigins,
             Set<String> hostWhitelist,
             boolean gateway,
-            boolean v2,
+            FrontEnds frontEnds,
             Optional<Registry> registry) {
         /** etcd's defaults. */
         public static final Web ANYBODY =
-                new Web(Rest.ANY_ORIGIN, Rest.ANY_HOST, true, true, Optional.empty());
+                new Web(
+                        Rest.ANY_ORIGIN,
+                        Rest.ANY_HOST,
+                        true,
+                        FrontEnds.INSTALLED,
+                        Optional.empty());
 
         public Web {
             corsOrigins = Set.copyOf(corsOrigins);
             hostWhitelist = Set.copyOf(hostWhitelist);
+        }
+    }
+
+    /**
+     * The parts of plain HTTP that a build may be without.
+     *
+     * @param switches by name, true for one that must be there and false for one that is not
+     *     served; the others are served if they are installed
+     * @param changedFlags what they may show of the configuration: the flags that differ from their
+     *     default, without secrets
+     */
+    public record FrontEnds(Map<String, Boolean> switches, Map<String, String> changedFlags) {
+        /** All that are there. */
+        public static final FrontEnds INSTALLED = new FrontEnds(Map.of(), Map.of());
+
+        public FrontEnds {
+            switches = Map.copyOf(switches);
+            changedFlags = Map.copyOf(changedFlags);
         }
     }
 

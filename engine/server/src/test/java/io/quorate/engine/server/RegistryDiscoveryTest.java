@@ -73,7 +73,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
                                         Web.ANYBODY.corsOrigins(),
                                         Web.ANYBODY.hostWhitelist(),
                                         true,
-                                        true,
+                                        Web.ANYBODY.frontEnds(),
                                         Optional.of(
                                                 new Registry("/meet", "", TokenLimits.DEFAULT))),
                                 Security.NONE,

@@ -1,0 +1,49 @@
+package io.quorate.launcher;
+
+import io.quorate.engine.server.ServerConfig.FrontEnds;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Which front ends the flags ask for, and what those may show of the flags. */
+final class FrontEndChoice {
+    private static final List<String> NAMES = List.of("v2");
+
+    /** Their values let a stranger into a new cluster. The log has them; a page must not. */
+    private static final Set<String> TOKENS =
+            Set.of("discovery", "discovery-token", "initial-cluster-token");
+
+    private FrontEndChoice() {}
+
+    static FrontEnds of(Values values) {
+        Map<String, Boolean> switches = new HashMap<>();
+        for (String name : NAMES) {
+            String flag = "enable-" + name;
+            // To be on by default is not to be asked for: a build may be without it.
+            if (values.isSet(flag) || !values.bool(flag)) switches.put(name, values.bool(flag));
+        }
+        Map<String, String> changed = new HashMap<>();
+        for (String name : values.names()) {
+            Flag flag = Flags.get(name);
+            if (!flag.isDefault(values.text(name))) changed.put(name, shown(flag, values));
+        }
+        return new FrontEnds(switches, changed);
+    }
+
+    private static String shown(Flag flag, Values values) {
+        if (TOKENS.contains(flag.name()) || flag.type() == Flag.Type.IGNORED) return "***";
+        if (flag.type() != Flag.Type.SETTINGS) {
+            return flag.logged(values.text(flag.name())).replaceAll("://[^/]*@", "://***@");
+        }
+        StringBuilder all = new StringBuilder();
+        values.settings(flag.name())
+                .forEach((plugin, settings) -> {
+                    for (String key : settings.keySet()) {
+                        all.append(" %s.%s=***".formatted(plugin, key));
+                    }
+                });
+        return all.toString().strip();
+    }
+}
