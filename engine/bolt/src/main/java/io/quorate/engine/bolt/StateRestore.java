@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * Feeds a snapshot file into a state of a new cluster (UT-04): the keys and all that belongs to
@@ -59,7 +60,8 @@ public final class StateRestore {
      */
     public void feed(Install install) {
         refuseUnknownBuckets();
-        Map<Keyspace, Map<byte[], byte[]>> nodes = tree.map(StateRestore::rows).orElse(Map.of());
+        Map<Keyspace, Map<byte[], byte[]>> nodes =
+                tree.map(all -> treeRows(all::copy)).orElse(Map.of());
         for (Keyspace keyspace : Keyspaces.ALL) {
             if (nodes.containsKey(keyspace)) feed(keyspace, nodes.get(keyspace), install);
             else if (keyspace.equals(Keyspaces.KEY)) feedKeys(install);
@@ -69,11 +71,28 @@ public final class StateRestore {
         }
     }
 
-    /** The rows of a tree, sorted, in the heap as the tree is. */
-    private static Map<Keyspace, Map<byte[], byte[]>> rows(Tree tree) {
+    /**
+     * As {@link #feed(Install)}, for a member of the cluster that the file is from: the members
+     * stay.
+     *
+     * @param instead keyspaces that are not taken from the file, each with its rows in order
+     */
+    public static void feedSameCluster(
+            BoltFile file, Map<Keyspace, Map<byte[], byte[]>> instead, Install install) {
+        var restore = new StateRestore(file, List.of(), OptionalLong.empty(), Optional.empty());
+        restore.refuseUnknownBuckets();
+        for (Keyspace keyspace : Keyspaces.ALL) {
+            if (instead.containsKey(keyspace)) feed(keyspace, instead.get(keyspace), install);
+            else if (keyspace.equals(Keyspaces.META)) restore.feedMeta(install);
+            else restore.feedAll(keyspace, install);
+        }
+    }
+
+    /** The rows that a tree hands on, sorted, in the heap as the tree is. */
+    public static Map<Keyspace, Map<byte[], byte[]>> treeRows(Consumer<TreeRows> tree) {
         Map<byte[], byte[]> nodes = new TreeMap<>(Arrays::compareUnsigned);
         Map<byte[], byte[]> events = new TreeMap<>(Arrays::compareUnsigned);
-        tree.copy(
+        tree.accept(
                 new TreeRows() {
                     @Override
                     public void put(Table table, byte[] key, byte[] row) {

@@ -3,6 +3,7 @@ package io.quorate.engine.bolt;
 import io.quorate.engine.state.Keyspaces;
 import io.quorate.engine.state.Member;
 import io.quorate.engine.state.MemberJson;
+import io.quorate.engine.state.Rules;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.ReadView;
@@ -41,12 +42,23 @@ public final class StateSnapshot implements BoltContent {
     private static final Set<Keyspace> OF_THE_TREE = Set.of(Keyspaces.TREE, Keyspaces.TREE_EVENTS);
 
     private final ReadView view;
+    private final boolean withTree;
 
     /**
      * @param view stays the caller's; open as long as this is fed
      */
     public StateSnapshot(ReadView view) {
+        this(view, true);
+    }
+
+    private StateSnapshot(ReadView view, boolean withTree) {
         this.view = view;
+        this.withTree = withTree;
+    }
+
+    /** The ten buckets alone, for a receiver that gets the keys of the v2 API another way. */
+    public static StateSnapshot withoutTree(ReadView view) {
+        return new StateSnapshot(view, false);
     }
 
     /**
@@ -67,7 +79,7 @@ public final class StateSnapshot implements BoltContent {
 
     @Override
     public void feed(Sink sink) throws IOException {
-        boolean tree = hasTree();
+        boolean tree = withTree && hasTree();
         for (Keyspace keyspace : BY_NAME) {
             if (!tree && OF_THE_TREE.contains(keyspace)) continue;
             sink.bucket(name(keyspace.name()));
@@ -97,6 +109,7 @@ public final class StateSnapshot implements BoltContent {
 
     private Map<byte[], byte[]> meta() {
         Map<byte[], byte[]> meta = small(Keyspaces.META);
+        meta.remove(name(Rules.ROW));
         meta.put(CONSISTENT_INDEX, number(view.applied().index()));
         meta.put(TERM, number(view.applied().term()));
         meta.computeIfAbsent(CONF_STATE, missing -> confState());

@@ -82,7 +82,7 @@ public record EtcdDirectory(Tree tree, List<byte[]> requests, List<String> remar
 
     private static void load(SnapshotFiles.Found snapshot, TreeLoader loader, EtcdMembers members) {
         try {
-            StoreJson.read(snapshot.store().toStringUtf8(), loader, members);
+            StoreJson.read(snapshot.store().toStringUtf8(), loader, members::load);
         } catch (IllegalArgumentException e) {
             throw new StorageException.Corruption(
                     "the snapshot of index %d is whole, but no store of etcd 2.3 to 3.4: %s"

@@ -10,17 +10,18 @@ import io.quorate.engine.tree.TreePath;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 
 /** The v2 store as a snapshot has it: one JSON object with all nodes in each other. */
 final class StoreJson {
     /** Go's time without a value. */
-    private static final String NEVER = "0001-01-01T00:00:00Z";
+    static final String NEVER = "0001-01-01T00:00:00Z";
 
     private final JsonReader json;
     private final TreeLoader loader;
-    private final EtcdMembers members;
+    private final BiConsumer<String, String> members;
 
-    private StoreJson(JsonReader json, TreeLoader loader, EtcdMembers members) {
+    private StoreJson(JsonReader json, TreeLoader loader, BiConsumer<String, String> members) {
         this.json = json;
         this.loader = loader;
         this.members = members;
@@ -30,10 +31,10 @@ final class StoreJson {
      * Reads all nodes.
      *
      * @param loader takes those of clients
-     * @param members take the others
+     * @param members takes path and value of the other files
      * @throws IllegalArgumentException for another text
      */
-    static void read(String text, TreeLoader loader, EtcdMembers members) {
+    static void read(String text, TreeLoader loader, BiConsumer<String, String> members) {
         JsonReader json = new JsonReader(text);
         for (boolean more = json.beginObject(); more; more = json.moreFields()) {
             switch (json.name()) {
@@ -62,7 +63,7 @@ final class StoreJson {
             }
         }
         if (!path.startsWith(Tree.KEYS + "/") && !(path + "/").startsWith(Tree.AUTH + "/")) {
-            members.load(path, value);
+            if (!directory) members.accept(path, value);
         } else {
             loader.add(
                     path,

@@ -10,12 +10,14 @@ import io.quorate.engine.raft.ConfChange;
 import io.quorate.engine.raft.ConfChangeCodec;
 import io.quorate.engine.raft.Entry;
 import io.quorate.engine.raft.Message;
+import io.quorate.engine.state.AmongEtcd;
 import io.quorate.engine.state.Command;
 import io.quorate.engine.state.CompactionReport;
 import io.quorate.engine.state.EtcdError;
 import io.quorate.engine.state.EtcdException;
 import io.quorate.engine.state.Result;
 import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.UnknownEffectException;
 import io.quorate.engine.tokens.Authentication;
 import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.IoThread;
@@ -49,6 +51,7 @@ final class ApplyLoop implements Loop {
     private final Mailbox<Work> mailbox = new Mailbox<>();
     private final Deque<Work> inbox = new ArrayDeque<>();
     private final StateMachine state;
+    private final AmongEtcd etcd;
     private final PendingProposals proposals;
     private final Checkpointer checkpointer;
     private final ApplyObserver observer;
@@ -102,6 +105,7 @@ final class ApplyLoop implements Loop {
             BooleanSupplier failed,
             DiskSpace disk) {
         this.state = state;
+        this.etcd = new AmongEtcd(state);
         this.proposals = proposals;
         this.checkpointer = checkpointer;
         this.observer = observer;
@@ -320,8 +324,18 @@ final class ApplyLoop implements Loop {
         CommandCodec.Request request =
                 proposal != null
                         ? new CommandCodec.Request(proposal.command(), proposal.caller())
-                        : decode(entry);
-        Command command = request.command();
+                        : decode(entry, state);
+        if (!request.hasEffect()) {
+            state.skip(at);
+            return;
+        }
+        Command command = asApplied(entry, request, etcd, proposal != null);
+        if (proposal != null && command != request.command() && command instanceof Command.Txn) {
+            // Its reads have become impossible since it was checked, and the others go on without
+            // them. Only this error leaves the outcome open.
+            answers.add(new Answer(proposal, null, EtcdError.TIMEOUT.exception()));
+            proposal = null;
+        }
         long start = nanoTime.getAsLong();
         boolean fits = quota.admits(command, state.uncommittedBytes());
         try {
@@ -362,15 +376,33 @@ final class ApplyLoop implements Loop {
      *
      * @throws StorageException.Corruption when this release does not know it
      */
-    static CommandCodec.Request decode(Entry entry) {
+    static CommandCodec.Request decode(Entry entry, StateMachine state) {
         try {
-            return CommandCodec.decode(entry.data());
+            return CommandCodec.decode(entry.data(), state.rules().amongEtcd());
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
-            throw new StorageException.Corruption(
-                    "entry %d of the Raft log is not known to release %s (%s); start the release that wrote it"
-                            .formatted(entry.index(), Version.ETCD, e.getMessage()),
-                    e);
+            throw unknown(entry, e);
         }
+    }
+
+    /**
+     * See {@link AmongEtcd#asApplied}.
+     *
+     * @throws StorageException.Corruption when this release does not know the effect
+     */
+    static Command asApplied(
+            Entry entry, CommandCodec.Request request, AmongEtcd etcd, boolean answered) {
+        try {
+            return etcd.asApplied(request.command(), request.caller(), answered);
+        } catch (UnknownEffectException e) {
+            throw unknown(entry, e);
+        }
+    }
+
+    private static StorageException unknown(Entry entry, Exception e) {
+        return new StorageException.Corruption(
+                "entry %d of the Raft log is not known to release %s (%s); start the release that wrote it"
+                        .formatted(entry.index(), Version.ETCD, e.getMessage()),
+                e);
     }
 
     private ConfChange applyChange(Entry entry, Applied at) {

@@ -7,6 +7,7 @@ import io.quorate.engine.node.leases.Lessor;
 import io.quorate.engine.node.loops.Mailbox;
 import io.quorate.engine.node.members.Bootstrap;
 import io.quorate.engine.node.members.ClusterVersionAgreement;
+import io.quorate.engine.node.members.MemberVersions;
 import io.quorate.engine.node.members.PeerRequests;
 import io.quorate.engine.node.members.Promotion;
 import io.quorate.engine.node.members.Publication;
@@ -28,6 +29,7 @@ import io.quorate.engine.raft.RawNode;
 import io.quorate.engine.state.Alarm;
 import io.quorate.engine.state.Command;
 import io.quorate.engine.state.EtcdError;
+import io.quorate.engine.state.EtcdPeers;
 import io.quorate.engine.state.Result;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateOptions;
@@ -132,7 +134,15 @@ final class Assembly {
                         task -> runtime.workers().execute("watch-dispatch", task));
 
         // The identity of this member, and what it begins with.
+        var etcdPeers = new EtcdPeers(config.leaseTtlMin(), cluster.maxLearners());
+        var rules =
+                new RuleChange(
+                        log,
+                        state,
+                        cluster.network().filter(Network::reachesEtcd).map(way -> etcdPeers));
+        rules.finishOld();
         var bootstrap = Bootstrap.of(config, cluster, log, state);
+        rules.beginNew();
         this.identity = bootstrap.identity();
         long memberId = identity.memberId();
         Duration timeout = config.requestTimeout();
@@ -175,9 +185,19 @@ final class Assembly {
         // What goes on over time: the member's place in the cluster, leases, tokens.
         this.publication =
                 new Publication(identity, config, timeout, proposer::propose, shutdown::hasBegun);
+        var versions = new MemberVersions(memberId, state::members, requests);
         this.version =
                 new ClusterVersionAgreement(
-                        state, this::leading, shutdown::hasBegun, proposer::propose);
+                        state,
+                        this::leading,
+                        shutdown::hasBegun,
+                        proposer::propose,
+                        () ->
+                                CompletableFuture.supplyAsync(
+                                        versions::lowest,
+                                        task ->
+                                                runtime.workers()
+                                                        .execute("member-versions", task)));
         this.treeExpiry =
                 new TreeExpiry(
                         state.tree(),
@@ -189,7 +209,10 @@ final class Assembly {
                 new Authentication(state, config.tokens(), nanoTime, runtime.wallClock(), timeout);
 
         // Raft over the log, the other members, and the two loops.
-        var snapshots = new OutgoingSnapshots(state::view);
+        var snapshots =
+                new OutgoingSnapshots(
+                        state::view,
+                        cluster.network().map(Network::snapshotFormat).orElse(SnapshotFormat.ROWS));
         var storage =
                 new RaftLogStorage(
                         log,

@@ -23,6 +23,7 @@ import io.quorate.api.proto.internal.InternalAuthenticateRequest;
 import io.quorate.api.proto.internal.InternalRaftRequest;
 import io.quorate.engine.state.AuthCommand;
 import io.quorate.engine.state.Permission;
+import io.quorate.engine.state.UnknownEffectException;
 
 import java.util.Optional;
 
@@ -87,6 +88,22 @@ final class AuthCodec {
             case AuthCommand.RoleList list ->
                     request.setAuthRoleList(AuthRoleListRequest.getDefaultInstance());
         }
+    }
+
+    /**
+     * Etcd 3.4 logged passwords as they came, and each member hashed them for itself.
+     *
+     * @throws UnknownEffectException for such a request
+     */
+    static void requireHashedPassword(InternalRaftRequest request) {
+        AuthUserAddRequest add = request.getAuthUserAdd();
+        AuthUserChangePasswordRequest change = request.getAuthUserChangePassword();
+        boolean added =
+                !add.getPassword().isEmpty()
+                        && add.getHashedPassword().isEmpty()
+                        && !add.getOptions().getNoPassword();
+        boolean changed = !change.getPassword().isEmpty() && change.getHashedPassword().isEmpty();
+        if (added || changed) throw new UnknownEffectException("a password as etcd 3.4 logged it");
     }
 
     /** Empty when the request concerns something else. */

@@ -29,6 +29,7 @@ import io.quorate.engine.state.Caller;
 import io.quorate.engine.state.Command;
 import io.quorate.engine.state.DowngradeInfo;
 import io.quorate.engine.state.RangeQuery;
+import io.quorate.engine.state.UnknownEffectException;
 import io.quorate.engine.tree.TreeCommand;
 
 import java.io.IOException;
@@ -48,7 +49,14 @@ final class CommandCodec {
     private CommandCodec() {}
 
     /** What an entry asks for, and on whose behalf. */
-    record Request(Command command, Caller caller) {}
+    record Request(Command command, Caller caller) {
+        /** A question that etcd sends through its log. Its command is null. */
+        static final Request WITHOUT_EFFECT = new Request(null, Caller.NOBODY);
+
+        boolean hasEffect() {
+            return command != null;
+        }
+    }
 
     /** The command as an entry's data, which may share the command's arrays. */
     static byte[] encode(long requestId, Command command, Caller caller) {
@@ -148,13 +156,33 @@ final class CommandCodec {
      * @throws IllegalArgumentException when this release does not know the request
      */
     static Request decode(byte[] data) throws InvalidProtocolBufferException {
+        return decode(data, false);
+    }
+
+    /**
+     * As {@link #decode(byte[])}.
+     *
+     * @param amongEtcd whether members of etcd's own apply it too
+     */
+    static Request decode(byte[] data, boolean amongEtcd) throws InvalidProtocolBufferException {
+        Optional<Request> older = V2Entries.decode(data);
+        if (older.isPresent()) return older.get();
         InternalRaftRequest request = InternalRaftRequest.parseFrom(data);
+        if (isQuestion(request)) return Request.WITHOUT_EFFECT;
+        if (amongEtcd) AuthCodec.requireHashedPassword(request);
         RequestHeader header = request.getHeader();
         Caller caller =
                 header.getAuthRevision() == 0 && header.getUsername().isEmpty()
                         ? Caller.NOBODY
                         : new Caller(header.getUsername(), header.getAuthRevision());
         return new Request(command(request), caller);
+    }
+
+    private static boolean isQuestion(InternalRaftRequest request) {
+        if (!request.hasAlarm()) return request.hasRange() || request.hasDowngradeVersionTest();
+        AlarmRequest.AlarmAction action = request.getAlarm().getAction();
+        return action != AlarmRequest.AlarmAction.ACTIVATE
+                && action != AlarmRequest.AlarmAction.DEACTIVATE;
     }
 
     private static Command command(InternalRaftRequest request) {
@@ -206,7 +234,7 @@ final class CommandCodec {
         if (users.isPresent()) {
             return users.get();
         }
-        throw new IllegalArgumentException(
+        throw new UnknownEffectException(
                 "request with the fields "
                         + request.getAllFields().keySet()
                         + " and unknown fields "
@@ -223,13 +251,9 @@ final class CommandCodec {
 
     private static Command decode(AlarmRequest request) {
         Alarm alarm = new Alarm(request.getMemberID(), request.getAlarmValue());
-        return switch (request.getAction()) {
-            case ACTIVATE -> new Command.RaiseAlarm(alarm);
-            case DEACTIVATE -> new Command.ClearAlarm(alarm);
-            case GET, UNRECOGNIZED ->
-                    throw new IllegalArgumentException(
-                            "alarm action " + request.getActionValue() + " in the log");
-        };
+        return request.getAction() == AlarmRequest.AlarmAction.ACTIVATE
+                ? new Command.RaiseAlarm(alarm)
+                : new Command.ClearAlarm(alarm);
     }
 
     private static LeaseCheckpointRequest encode(List<Command.Checkpoint> checkpoints) {
@@ -347,7 +371,9 @@ final class CommandCodec {
     }
 
     private static Command.Compare decode(io.quorate.api.proto.Compare compare) {
-        Command.Target target = at(TARGETS, compare.getTargetValue(), "compare target");
+        Command.Target target = at(TARGETS, compare.getTargetValue(), null);
+        Command.Relation relation = at(RELATIONS, compare.getResultValue(), null);
+        if (target == null || relation == null) return equivalent(compare, target, relation);
         long number =
                 switch (target) {
                     case VERSION -> compare.getVersion();
@@ -360,9 +386,28 @@ final class CommandCodec {
                 compare.getKey().toByteArray(),
                 compare.getRangeEnd().toByteArray(),
                 target,
-                at(RELATIONS, compare.getResultValue(), "compare result"),
+                relation,
                 number,
                 compare.getValue().toByteArray());
+    }
+
+    /**
+     * We refuse a compare of unknown kind where it comes in, but etcd logs it. This one comes out
+     * as that does there, so that no client of etcd can stop our members.
+     */
+    private static Command.Compare equivalent(
+            io.quorate.api.proto.Compare compare,
+            Command.Target targetOrNull,
+            Command.Relation relationOrNull) {
+        boolean holds = relationOrNull == null || relationOrNull == Command.Relation.EQUAL;
+        // No version is below 0, and only a key that is there has a value to compare.
+        return new Command.Compare(
+                compare.getKey().toByteArray(),
+                compare.getRangeEnd().toByteArray(),
+                Command.Target.VERSION,
+                holds ? Command.Relation.GREATER : Command.Relation.LESS,
+                targetOrNull == Command.Target.VALUE ? 0 : -1,
+                new byte[0]);
     }
 
     private static RangeRequest encode(RangeQuery query) {
@@ -388,8 +433,8 @@ final class CommandCodec {
                 range.getRangeEnd().toByteArray(),
                 range.getLimit(),
                 range.getRevision(),
-                at(ORDERS, range.getSortOrderValue(), "sort order"),
-                at(SORT_TARGETS, range.getSortTargetValue(), "sort target"),
+                at(ORDERS, range.getSortOrderValue(), RangeQuery.Order.NONE),
+                at(SORT_TARGETS, range.getSortTargetValue(), RangeQuery.SortTarget.KEY),
                 range.getKeysOnly(),
                 range.getCountOnly(),
                 range.getMinModRevision(),
@@ -398,11 +443,8 @@ final class CommandCodec {
                 range.getMaxCreateRevision());
     }
 
-    private static <E> E at(E[] values, int number, String what) {
-        if (number < 0 || number >= values.length) {
-            throw new IllegalArgumentException("unknown " + what + " " + number);
-        }
-        return values[number];
+    private static <E> E at(E[] values, int number, E otherwise) {
+        return number < 0 || number >= values.length ? otherwise : values[number];
     }
 
     /** No copy: neither the command nor the bytes made from it are changed by anyone. */

@@ -18,6 +18,16 @@ public interface Network {
      */
     Transport open(long clusterId, Peer self, PeerHandler handler);
 
+    /** Whether members of etcd's own may be among the others; then their rules hold (ADR 24). */
+    default boolean reachesEtcd() {
+        return false;
+    }
+
+    /** The form in which the others send and take snapshots. */
+    default SnapshotFormat snapshotFormat() {
+        return SnapshotFormat.ROWS;
+    }
+
     /** Makes the sockets of requests to {@code https} peer URLs; empty for the JVM's own. */
     default Optional<SSLSocketFactory> secureSockets() {
         return Optional.empty();

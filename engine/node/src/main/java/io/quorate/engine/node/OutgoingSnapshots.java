@@ -17,18 +17,19 @@ import java.util.function.Supplier;
  * only. Raft thread only.
  */
 final class OutgoingSnapshots {
-    private static final byte[] NO_DATA = {};
 
     /** A view that raft did not send after so many ticks will not be sent. */
     private static final int TICKS = 10;
 
     private final Supplier<ReadView> views;
+    private final SnapshotFormat format;
     private final Deque<Waiting> waiting = new ArrayDeque<>();
 
     /**
      * @param views opens a view of the state
      */
-    OutgoingSnapshots(Supplier<ReadView> views) {
+    OutgoingSnapshots(Supplier<ReadView> views, SnapshotFormat format) {
+        this.format = format;
         this.views = views;
     }
 
@@ -41,7 +42,7 @@ final class OutgoingSnapshots {
             throw new SnapshotPendingException();
         }
         waiting.add(new Waiting(view));
-        return new Snapshot(at.index(), at.term(), RaftMembership.of(view), NO_DATA);
+        return new Snapshot(at.index(), at.term(), RaftMembership.of(view), format.data(view));
     }
 
     /** The view of a snapshot that is to be sent now; the caller closes it. */

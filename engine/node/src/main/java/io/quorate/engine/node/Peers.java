@@ -52,6 +52,7 @@ final class Peers implements PeerSender, AutoCloseable {
     private final SnapshotMetrics metrics;
     private final LongSupplier nanoTime;
     private final AppendStatistics appends;
+    private final SnapshotFormat format;
     private final Transport transport;
     // Guarded by this: the peers that the transport has.
     private final Map<Long, Peer> known = new HashMap<>();
@@ -79,6 +80,7 @@ final class Peers implements PeerSender, AutoCloseable {
         this.raft = raft;
         this.removed = removed;
         this.disk = disk;
+        this.format = network.snapshotFormat();
         this.metrics = metrics;
         this.nanoTime = nanoTime;
         this.appends = new AppendStatistics(nanoTime);
@@ -161,7 +163,7 @@ final class Peers implements PeerSender, AutoCloseable {
         SnapshotMetrics.Transfer transfer = metrics.sending(to);
         long start = nanoTime.getAsLong();
         transport
-                .sendSnapshot(to, MessageCodec.encode(message), new Body(view))
+                .sendSnapshot(to, MessageCodec.encode(message), new Body(view, format))
                 .whenComplete((done, thrown) -> {
                     transfer.end(thrown == null, nanoTime.getAsLong() - start);
                     if (thrown == null) {
@@ -186,10 +188,10 @@ final class Peers implements PeerSender, AutoCloseable {
     }
 
     /** The rows of a view, on their way. */
-    private record Body(ReadView view) implements SnapshotBody {
+    private record Body(ReadView view, SnapshotFormat format) implements SnapshotBody {
         @Override
         public void writeTo(OutputStream out) throws IOException {
-            SnapshotFeed.write(view, out);
+            format.write(view, out);
         }
 
         @Override
@@ -309,10 +311,15 @@ final class Peers implements PeerSender, AutoCloseable {
             Install install = state.beginInstall(at);
             boolean fed = false;
             try {
-                SnapshotFeed.read(body, install);
+                format.read(message.snapshot(), body, install);
                 install.prepare();
                 disk.takes(DiskSpace.Part.SNAPSHOT);
                 fed = true;
+            } catch (IOException | StorageException.Foreign | StorageException.Corruption e) {
+                var fields = about(from, message.snapshot());
+                fields.put("error", String.valueOf(e.getMessage()));
+                LOG.log(WARNING, "failed to receive database snapshot", fields);
+                throw e;
             } finally {
                 if (!fed) {
                     install.close();

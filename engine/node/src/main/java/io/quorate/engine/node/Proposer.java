@@ -1,16 +1,22 @@
 package io.quorate.engine.node;
 
+import io.quorate.api.text.LogFields;
 import io.quorate.engine.node.members.MembershipChange;
 import io.quorate.engine.node.upkeep.Quota;
 import io.quorate.engine.raft.ConfChangeCodec;
 import io.quorate.engine.state.Alarm;
+import io.quorate.engine.state.AmongEtcd;
 import io.quorate.engine.state.Caller;
 import io.quorate.engine.state.Command;
 import io.quorate.engine.state.EtcdError;
+import io.quorate.engine.state.EtcdException;
 import io.quorate.engine.state.Result;
 import io.quorate.engine.state.StateMachine;
 
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -23,6 +29,8 @@ import java.util.function.LongSupplier;
  * happens in the caller's thread, and without a lock.
  */
 final class Proposer {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
     /** Entries that may be committed and not yet applied (SE-26). */
     private static final long BACKLOG_MAX = 5000;
 
@@ -45,6 +53,7 @@ final class Proposer {
     private final LongSupplier nanoTime;
     private final BooleanSupplier stopped;
     private final AtomicBoolean quotaAlarming = new AtomicBoolean();
+    private final Set<String> objectionsLogged = ConcurrentHashMap.newKeySet();
 
     /**
      * @param backlog how many entries are committed and not yet applied
@@ -111,6 +120,32 @@ final class Proposer {
         if (backlog.getAsLong() > BACKLOG_MAX || pending.bytes() > PENDING_BYTES_MAX) {
             return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
+        return state.rules().amongEtcd()
+                ? postAmongEtcd(command, caller, term)
+                : post(command, caller, term);
+    }
+
+    /** Nothing goes into the log that etcd would apply to another effect, or not at all. */
+    private CompletableFuture<Result> postAmongEtcd(Command command, Caller caller, long term) {
+        var etcd = new AmongEtcd(state);
+        Optional<String> objection = etcd.objection(command, caller);
+        if (objection.isPresent()) {
+            if (objectionsLogged.add(objection.get())) {
+                LOG.log(
+                        System.Logger.Level.WARNING,
+                        "refusing requests of a kind that members of etcd could not follow",
+                        LogFields.of("request", objection.get()));
+            }
+            return CompletableFuture.failedFuture(EtcdError.NOT_CAPABLE.exception());
+        }
+        try {
+            return post(command, etcd.checkAhead(command, caller), term);
+        } catch (EtcdException refused) {
+            return CompletableFuture.failedFuture(refused);
+        }
+    }
+
+    private CompletableFuture<Result> post(Command command, Caller caller, long term) {
         long id = ids.next();
         byte[] data =
                 MembershipChange.isOne(command)

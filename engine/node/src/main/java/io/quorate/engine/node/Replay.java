@@ -5,6 +5,7 @@ import io.quorate.engine.node.members.MembershipChange;
 import io.quorate.engine.raft.ConfChangeCodec;
 import io.quorate.engine.raft.Entry;
 import io.quorate.engine.raft.EntryType;
+import io.quorate.engine.state.AmongEtcd;
 import io.quorate.engine.state.Caller;
 import io.quorate.engine.state.Command;
 import io.quorate.engine.state.EtcdException;
@@ -34,9 +35,14 @@ public final class Replay {
      *     that this release does not know
      */
     public static void run(RaftLog log, StateMachine state, Predicate<Command> wanted) {
+        run(log, log.lastIndex(), state, wanted);
+    }
+
+    /** The same, up to and with the entry {@code last}. */
+    static void run(RaftLog log, long last, StateMachine state, Predicate<Command> wanted) {
         long next = next(log, state);
-        while (next <= log.lastIndex()) {
-            for (LogEntry entry : log.read(next, log.lastIndex() + 1, READ_BYTES)) {
+        while (next <= last) {
+            for (LogEntry entry : log.read(next, last + 1, READ_BYTES)) {
                 apply(entry, state, wanted);
                 next = entry.index() + 1;
             }
@@ -74,16 +80,17 @@ public final class Replay {
         Entry entry = new Entry(read.term(), read.index(), type, read.data());
         CommandCodec.Request request =
                 type == EntryType.NORMAL
-                        ? ApplyLoop.decode(entry)
+                        ? ApplyLoop.decode(entry, state)
                         : new CommandCodec.Request(
                                 MembershipChange.command(ConfChangeCodec.decode(entry), at),
                                 Caller.NOBODY);
-        if (!wanted.test(request.command())) {
+        if (!request.hasEffect() || !wanted.test(request.command())) {
             state.skip(at);
             return;
         }
         try {
-            state.apply(request.command(), request.caller(), at);
+            Command command = ApplyLoop.asApplied(entry, request, new AmongEtcd(state), false);
+            state.apply(command, request.caller(), at);
         } catch (EtcdException refused) {
             // As it was when its caller heard so.
         }

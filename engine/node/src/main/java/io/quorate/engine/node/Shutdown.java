@@ -4,6 +4,7 @@ import static java.lang.System.Logger.Level.ERROR;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.text.LogFields;
+import io.quorate.engine.state.UnknownEffectException;
 import io.quorate.spi.storage.StorageException;
 
 import java.time.Duration;
@@ -95,6 +96,10 @@ final class Shutdown {
             case StorageException.NoSpace e ->
                     "no space left for the Raft log or the state; free space on the disk of the"
                             + " data directory, then start this member again";
+            case StorageException.Corruption e
+                    when e.getCause() instanceof UnknownEffectException ->
+                    "this member stops before an entry whose effect on the others it does not know;"
+                            + " its data is sound; see \"When a member stops\" in docs/migrate.md";
             case StorageException.Corruption e ->
                     "durable data is not what was written; restore this member from a backup, or"
                             + " remove it from the cluster and add it anew";

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
 
-import io.quorate.api.proto.DowngradeVersionTestRequest;
 import io.quorate.api.proto.internal.InternalRaftRequest;
 import io.quorate.engine.state.Alarm;
 import io.quorate.engine.state.AuthCommand;
@@ -62,11 +62,12 @@ class CommandCodecTest {
     void aRequestOfALaterReleaseIsNamed() {
         byte[] data =
                 InternalRaftRequest.newBuilder()
-                        .setDowngradeVersionTest(DowngradeVersionTestRequest.getDefaultInstance())
+                        .setUnknownFields(
+                                UnknownFieldSet.newBuilder().mergeVarintField(1400, 1).build())
                         .build()
                         .toByteArray();
         var thrown = assertThrows(IllegalArgumentException.class, () -> CommandCodec.decode(data));
-        assertTrue(thrown.getMessage().contains("downgrade_version_test"), thrown.getMessage());
+        assertTrue(thrown.getMessage().contains("1400"), thrown.getMessage());
     }
 
     @Test

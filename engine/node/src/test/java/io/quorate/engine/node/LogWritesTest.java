@@ -29,7 +29,7 @@ class LogWritesTest {
                             bytes -> {},
                             0,
                             ConfState.EMPTY,
-                            new OutgoingSnapshots(() -> null)),
+                            new OutgoingSnapshots(() -> null, SnapshotFormat.ROWS)),
                     new DiskSpace(1, List::of, alarm -> new CompletableFuture<>(), () -> {}),
                     () -> {});
 

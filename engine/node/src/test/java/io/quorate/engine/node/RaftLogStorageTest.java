@@ -21,9 +21,11 @@ import java.util.stream.LongStream;
 
 class RaftLogStorageTest {
     private static final OutgoingSnapshots NO_SNAPSHOTS =
-            new OutgoingSnapshots(() -> {
-                throw new AssertionError("nobody asked for a snapshot");
-            });
+            new OutgoingSnapshots(
+                    () -> {
+                        throw new AssertionError("nobody asked for a snapshot");
+                    },
+                    SnapshotFormat.ROWS);
 
     private final SimulatedLog log = new SimulatedLog();
     private final RaftLogStorage storage =

@@ -95,6 +95,11 @@ final class DataDirectory {
         return state;
     }
 
+    /** The file of a snapshot that etcd sends, while it is read. */
+    Path incomingSnapshot() {
+        return dataDir.resolve(MEMBER).resolve("incoming.db");
+    }
+
     /** Makes the folders that are missing, and warns of those that others may enter. */
     void create() {
         for (Path folder : List.of(dataDir, log, state)) {

@@ -73,7 +73,8 @@ public final class EtcdServer implements AutoCloseable {
                         config.machine().reusePort(),
                         secrets,
                         metrics,
-                        pages);
+                        pages,
+                        directory.incomingSnapshot());
         this.stores =
                 StartException.in(() ->
                         Stores.open(

@@ -5,6 +5,7 @@ import io.quorate.api.tls.TlsContexts;
 import io.quorate.engine.metrics.MetricRegistry;
 import io.quorate.engine.node.Network;
 import io.quorate.engine.node.PeerHandler;
+import io.quorate.engine.node.SnapshotFormat;
 import io.quorate.engine.node.Version;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.HttpFallback;
@@ -16,6 +17,7 @@ import io.quorate.spi.transport.TransportProvider;
 import io.quorate.spi.transport.TransportTls;
 
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,12 +33,14 @@ final class PeerNetwork implements Network {
     private final Secrets secrets;
     private final MetricRegistry metrics;
     private final HttpFallback pages;
+    private final Path incomingSnapshot;
     // Set once, by the thread that starts the node.
     private List<InetSocketAddress> bound = List.of();
 
     /**
      * @param reusePort whether other processes may listen there too
      * @param pages serves clients that come by HTTP
+     * @param incomingSnapshot where a snapshot of etcd lies while it is read
      */
     PeerNetwork(
             TransportProvider provider,
@@ -45,7 +49,8 @@ final class PeerNetwork implements Network {
             boolean reusePort,
             Secrets secrets,
             MetricRegistry metrics,
-            HttpFallback pages) {
+            HttpFallback pages,
+            Path incomingSnapshot) {
         this.provider = provider;
         this.settings = settings;
         this.listen = listen;
@@ -53,6 +58,7 @@ final class PeerNetwork implements Network {
         this.secrets = secrets;
         this.metrics = metrics;
         this.pages = pages;
+        this.incomingSnapshot = incomingSnapshot;
     }
 
     @Override
@@ -65,6 +71,16 @@ final class PeerNetwork implements Network {
                         () -> provider.open(new Env(clusterId, self), handler));
         bound = transport.addresses();
         return transport;
+    }
+
+    @Override
+    public boolean reachesEtcd() {
+        return provider.name().equals("rafthttp");
+    }
+
+    @Override
+    public SnapshotFormat snapshotFormat() {
+        return reachesEtcd() ? new EtcdSnapshots(incomingSnapshot) : SnapshotFormat.ROWS;
     }
 
     @Override

@@ -129,7 +129,7 @@ public final class AuthState {
         }
     }
 
-    private boolean mayAll(Caller caller) {
+    boolean mayAll(Caller caller) {
         if (!enabled) return true;
         User user = users.get(caller.user());
         return user != null && user.isRoot();

@@ -72,9 +72,11 @@ final class AuthStore {
     /**
      * @param revision of the keys, for the answer
      * @param index of the log
+     * @param amongEtcd whether to follow etcd's {@link Rules}
      * @throws EtcdException when it is refused; then nothing changed
      */
-    Result apply(AuthCommand command, long revision, long index, WriteBatch batch) {
+    Result apply(
+            AuthCommand command, long revision, long index, boolean amongEtcd, WriteBatch batch) {
         AuthState now = state;
         switch (command) {
             case AuthCommand.Enable enable -> enable(batch);
@@ -88,7 +90,7 @@ final class AuthStore {
                     revokeRole(user, role, batch);
             case AuthCommand.RoleAdd(String name) -> addRole(name, batch);
             case AuthCommand.RoleDelete(String role) -> deleteRole(role, batch);
-            case AuthCommand.RoleGrantPermission grant -> grant(grant, batch);
+            case AuthCommand.RoleGrantPermission grant -> grant(grant, amongEtcd, batch);
             case AuthCommand.RoleRevokePermission revoke -> revoke(revoke, batch);
             case AuthCommand.Status status -> {
                 return new Result.AuthStatus(revision, now.enabled(), now.revision());
@@ -214,19 +216,23 @@ final class AuthStore {
     }
 
     /** Gives a role a permission, which replaces one for the same range (AU-16). */
-    private void grant(AuthCommand.RoleGrantPermission grant, WriteBatch batch) {
+    private void grant(AuthCommand.RoleGrantPermission grant, boolean amongEtcd, WriteBatch batch) {
         Permission added =
                 grant.permission().orElseThrow(EtcdError.PERMISSION_NOT_GIVEN::exception);
         if (!added.hasValidRange()) throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
         Role role = existingRole(grant.role());
         List<Permission> permissions = new ArrayList<>(role.permissions());
-        boolean[] replaced = {false};
-        permissions.replaceAll(old -> {
-            boolean same = old.isOver(added.key(), added.rangeEnd());
-            replaced[0] |= same;
-            return same ? added : old;
-        });
-        if (!replaced[0]) permissions.add(added);
+        boolean replaced = false;
+        for (int i = 0; i < permissions.size(); i++) {
+            Permission old = permissions.get(i);
+            if (old.isOver(added.key(), added.rangeEnd())) {
+                permissions.set(i, added);
+                replaced = true;
+            }
+            // Etcd compares with the first permission of that key alone.
+            if (amongEtcd && Arrays.equals(old.key(), added.key())) break;
+        }
+        if (!replaced) permissions.add(added);
         permissions.sort(Comparator.comparing(Permission::key, Arrays::compareUnsigned));
         save(new Role(role.name(), List.copyOf(permissions)), batch);
     }

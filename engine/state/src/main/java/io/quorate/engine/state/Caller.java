@@ -10,4 +10,10 @@ package io.quorate.engine.state;
 public record Caller(String user, long authRevision) {
     /** A caller without credentials. While auth is off all callers may be like this (SE-107). */
     public static final Caller NOBODY = new Caller("", 0);
+
+    /**
+     * A caller of the v2 API that the proposing member has let in. Neither rights nor alarms are
+     * looked at when its change of the tree is applied, as in etcd 3.5. It has no other right.
+     */
+    public static final Caller CHECKED = new Caller("", -1);
 }

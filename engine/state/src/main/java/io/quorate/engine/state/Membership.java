@@ -63,12 +63,16 @@ final class Membership {
         return clusterVersion;
     }
 
-    void apply(Command.MemberAdd add, WriteBatch batch) {
+    void apply(Command.MemberAdd add, int learnersMax, WriteBatch batch) {
         Member member = add.member();
         // An id that was removed never comes back (RC-10).
         if (removed.contains(member.id())) throw EtcdError.MEMBER_NOT_FOUND.exception();
         if (members.containsKey(member.id())) throw EtcdError.MEMBER_EXISTS.exception();
         refuseUrlsOfOthers(member.id(), member.peerUrls());
+        long learners = members.values().stream().filter(Member::learner).count();
+        if (member.learner() && learners >= learnersMax) {
+            throw EtcdError.TOO_MANY_LEARNERS.exception();
+        }
         save(member, batch);
     }
 

@@ -51,6 +51,7 @@ public final class StateMachine implements AutoCloseable {
     private final Replacement replacement = new Replacement();
     private final WatchHub watches;
     private volatile Published published;
+    private volatile Rules rules;
 
     /**
      * What {@link Compaction#committed} was told, or will be when the commit is complete; -1 after
@@ -70,6 +71,7 @@ public final class StateMachine implements AutoCloseable {
         this.history = history;
         this.content = content;
         this.tree = tree;
+        this.rules = Rules.of(content.meta());
         publish(store.applied());
         this.watches = new WatchHub(store, history, () -> published, replacement, dispatcher);
     }
@@ -98,6 +100,33 @@ public final class StateMachine implements AutoCloseable {
             return new StateMachine(
                     store, options, content, new TreeStore(view), history, dispatcher);
         }
+    }
+
+    /** The keys of the v2 API that a view holds. Takes about a second for each million. */
+    public static Tree treeOf(ReadView view) {
+        return new TreeStore(view).tree();
+    }
+
+    /** The rules by which commands are applied. */
+    public Rules rules() {
+        return rules;
+    }
+
+    /**
+     * Applies the next commands by other rules, which reach the store with the next commit. For the
+     * apply thread.
+     *
+     * @param etcd empty for our own rules
+     */
+    public void follow(Optional<EtcdPeers> etcd) {
+        boolean same = etcd.isPresent() == rules.amongEtcd();
+        rules = new Rules(etcd, same ? rules.since() : applied().index());
+        putMeta(Rules.ROW, rules.row());
+    }
+
+    /** The generation of the {@link #clusterVersion}. */
+    public Generation generation() {
+        return Generation.of(clusterVersion().orElse(""));
     }
 
     /** Position of the last applied entry. */
@@ -132,13 +161,19 @@ public final class StateMachine implements AutoCloseable {
         }
     }
 
+    /** Refuses a command that an alarm forbids, or that the caller has no right to. */
+    void admit(Command command, Caller caller) {
+        if (command instanceof Command.TreeChange && caller.equals(Caller.CHECKED)) return;
+        content.alarms().check(command);
+        if (auth().enabled()) check(caller).require(command);
+    }
+
     private Result dispatch(Command command, Caller caller, Applied at) {
         Writer writer = content.writer();
         Membership membership = content.membership();
         Alarms alarms = content.alarms();
         WriteBatch batch = writer.batch();
-        alarms.check(command);
-        if (auth().enabled()) check(caller).require(command);
+        admit(command, caller);
         return switch (command) {
             case Command.Put put -> writer.apply(put);
             case Command.DeleteRange delete -> writer.apply(delete);
@@ -148,7 +183,7 @@ public final class StateMachine implements AutoCloseable {
             case Command.LeaseRevoke revoke -> writer.apply(revoke);
             case Command.LeaseCheckpoint checkpoint -> writer.apply(checkpoint);
             case Command.MemberAdd add -> {
-                membership.apply(add, batch);
+                membership.apply(add, learnersMax(), batch);
                 yield clusterChanged(1);
             }
             case Command.MemberRemove remove -> {
@@ -180,7 +215,8 @@ public final class StateMachine implements AutoCloseable {
             case Command.TreeChange(TreeCommand change) ->
                     new Result.TreeChange(writer.revision(), tree.apply(change, batch));
             case AuthCommand users ->
-                    content.auth().apply(users, writer.revision(), at.index(), batch);
+                    content.auth()
+                            .apply(users, writer.revision(), at.index(), rules.amongEtcd(), batch);
         };
     }
 
@@ -188,8 +224,20 @@ public final class StateMachine implements AutoCloseable {
      * @param indexes that it takes in the tree of the v2 API, where etcd keeps its members
      */
     private Result.Done clusterChanged(int indexes) {
-        for (int i = 0; i < indexes; i++) tree.countClusterChange(content.writer().batch());
+        WriteBatch batch = content.writer().batch();
+        if (rules.amongEtcd() && !generation().hasV2Store()) {
+            // Its snapshots have no index of the tree, so members that counted would not agree.
+            tree.restartIfEmpty(batch);
+        } else {
+            for (int i = 0; i < indexes; i++) tree.countClusterChange(batch);
+        }
         return done();
+    }
+
+    /** Under our own rules the proposer counts them: no setting decides what an entry does. */
+    private int learnersMax() {
+        if (!rules.amongEtcd()) return Integer.MAX_VALUE;
+        return generation() == Generation.V3_5 ? 1 : rules.etcd().orElseThrow().learnersMax();
     }
 
     private Result.Alarms answer(List<Alarm> changed) {
@@ -302,6 +350,15 @@ public final class StateMachine implements AutoCloseable {
             TxnPlan plan = TxnPlan.choose(reading, readOnly);
             plan.check(reading, content.leases()::exists);
             return plan.read(reading);
+        });
+    }
+
+    /** Refuses what {@link #txn} would, without reading the ranges. */
+    void checkRevisions(Command.Txn readOnly) {
+        read((state, rows) -> {
+            Reading reading = new Reading(state, rows);
+            TxnPlan.choose(reading, readOnly).check(reading, content.leases()::exists);
+            return null;
         });
     }
 
@@ -550,6 +607,7 @@ public final class StateMachine implements AutoCloseable {
         try (ReadView view = store.view()) {
             content = Content.of(view, store, options, history);
             tree.replace(view);
+            if (!Rules.of(content.meta()).equals(rules)) putMeta(Rules.ROW, rules.row());
             compactionCommitted = -1;
             publish(view.applied());
         }

@@ -17,7 +17,7 @@ import java.util.zip.CRC32C;
  */
 final class StoreHasher {
     private static final Set<String> OWN_MARKS =
-            Set.of("consistent_index", "term", "storageVersion", "confState");
+            Set.of("consistent_index", "term", "storageVersion", "confState", Rules.ROW);
     private static final List<Keyspace> BY_NAME =
             Keyspaces.ALL.stream().sorted(Comparator.comparing(Keyspace::name)).toList();
 

@@ -55,6 +55,10 @@ final class TreeStore {
         tree.countClusterChange(new BatchRows(batch));
     }
 
+    void restartIfEmpty(WriteBatch batch) {
+        tree.restartIfEmpty(new BatchRows(batch));
+    }
+
     private static Keyspace keyspace(TreeRows.Table table) {
         return switch (table) {
             case NODES -> Keyspaces.TREE;

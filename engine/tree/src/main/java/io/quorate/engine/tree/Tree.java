@@ -211,6 +211,29 @@ public final class Tree {
      * this one. Its history begins there.
      */
     public void copy(TreeRows rows) {
+        copyNodes(rows);
+        countClusterChange(rows);
+    }
+
+    /** Hands on all nodes and the index as it is. A tree from these rows has no history. */
+    public void save(TreeRows rows) {
+        copyNodes(rows);
+        if (index() == 0) return;
+        var mark = new Change(Action.CLUSTER, TreeLoader.INDEX_MARK, null, null, true, 0, index());
+        rows.put(
+                TreeRows.Table.EVENTS, TreeCodec.key(index()), TreeCodec.encode(mark, nodes.sum()));
+    }
+
+    /** Makes a tree without nodes a new one: index 0, no history. Any other stays as it is. */
+    public void restartIfEmpty(TreeRows rows) {
+        if (index() == 0 || nodes.sum() != new Nodes().sum()) return;
+        for (long at = Math.min(index(), TreeEvents.KEPT); at > 0; at--) {
+            rows.delete(TreeRows.Table.EVENTS, TreeCodec.key(at));
+        }
+        replace(new TreeLoader());
+    }
+
+    private void copyNodes(TreeRows rows) {
         Nodes.walk(
                 TreePath.ROOT,
                 nodes.root(),
@@ -220,7 +243,6 @@ public final class Tree {
                         rows.put(TreeRows.Table.NODES, TreeCodec.key(path), row);
                     }
                 });
-        countClusterChange(rows);
     }
 
     private TreeAnswer set(TreeCommand.Set set, TreeRows rows) {

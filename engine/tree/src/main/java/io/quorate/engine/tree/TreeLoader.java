@@ -10,6 +10,9 @@ import java.util.List;
  * <p>All methods throw an {@link IllegalArgumentException} for rows that no release wrote.
  */
 public final class TreeLoader {
+    /** The path of a row among the events that only keeps the index: its change is not known. */
+    static final String INDEX_MARK = "/0/index";
+
     private final Nodes nodes = new Nodes();
     private final List<TreeCodec.NodeRow> rows = new ArrayList<>();
     private final List<TreeCodec.EventRow> events = new ArrayList<>();
@@ -53,7 +56,9 @@ public final class TreeLoader {
         if (events.getLast().sum() != nodes.sum()) {
             throw new IllegalArgumentException("nodes other than those that the last change left");
         }
-        return new Loaded(nodes, events.getLast().change().index(), List.copyOf(events));
+        long last = events.getLast().change().index();
+        events.removeIf(row -> row.change().path().equals(INDEX_MARK));
+        return new Loaded(nodes, last, List.copyOf(events));
     }
 
     /** What a tree is made of. */

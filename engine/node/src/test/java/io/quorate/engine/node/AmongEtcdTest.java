@@ -1,0 +1,342 @@
+package io.quorate.engine.node;
+
+import static io.quorate.engine.node.TestMember.bytes;
+import static io.quorate.engine.node.TestMember.putCommand;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.UnknownFieldSet;
+
+import io.quorate.api.proto.AlarmRequest;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.DowngradeVersionTestRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.internal.InternalRaftRequest;
+import io.quorate.api.proto.internal.Request;
+import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.node.members.ClusterVersionAgreement;
+import io.quorate.engine.node.members.MembershipChange;
+import io.quorate.engine.raft.ConfChangeCodec;
+import io.quorate.engine.raft.EntryType;
+import io.quorate.engine.state.Alarm;
+import io.quorate.engine.state.AmongEtcd;
+import io.quorate.engine.state.AuthCommand;
+import io.quorate.engine.state.Caller;
+import io.quorate.engine.state.Command;
+import io.quorate.engine.state.DowngradeInfo;
+import io.quorate.engine.state.EtcdError;
+import io.quorate.engine.state.EtcdException;
+import io.quorate.engine.state.EtcdPeers;
+import io.quorate.engine.state.Member;
+import io.quorate.engine.state.Permission;
+import io.quorate.engine.state.RangeQuery;
+import io.quorate.engine.state.Result;
+import io.quorate.engine.state.Rules;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StoreHash;
+import io.quorate.engine.state.UnknownEffectException;
+import io.quorate.engine.tree.TreeAnswer;
+import io.quorate.engine.tree.TreeCommand;
+import io.quorate.spi.storage.Applied;
+import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.Identity;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+
+/**
+ * The rows of the table in docs/migrate.md: a log as etcd writes it, and what a member makes of it.
+ */
+final class AmongEtcdTest {
+    private static final Optional<EtcdPeers> ETCD = Optional.of(new EtcdPeers(2, 2));
+    private static final Command V2_WRITE =
+            new Command.TreeChange(new TreeCommand.Create("/1/a", "b", false, false, 0, 0));
+
+    private final RaftLog log = new MemoryStorageProvider().openLog(TestStorage.env(null));
+    private final StateStore store = new MemoryStorageProvider().openState(TestStorage.env(null));
+    private final StateMachine state = StateMachine.open(store);
+    private final AmongEtcd etcd = new AmongEtcd(state);
+
+    @BeforeEach
+    void foundCluster() {
+        log.initialize(new Identity(1, 0xa));
+        new RuleChange(log, state, ETCD).beginNew();
+        apply(add(0xa, false));
+    }
+
+    @Test
+    void namesAndVersionComeAsV2Requests() {
+        apply(
+                v2(
+                        "PUT",
+                        "/0/members/a/attributes",
+                        "{\"name\":\"one\",\"clientURLs\":[\"http://c\"]}"));
+        apply(v2("PUT", "/0/version", "3.5.0"));
+
+        assertEquals(
+                List.of(new Member(0xa, "one", List.of("http://p10"), List.of("http://c"), false)),
+                state.members());
+        assertEquals(Optional.of("3.5.0"), state.clusterVersion());
+        assertEquals(3, state.tree().index());
+    }
+
+    @Test
+    void v2WritesAreCheckedBeforeTheLogOnly() {
+        version("3.5.0");
+        Caller checked = etcd.checkAhead(V2_WRITE, Caller.NOBODY);
+        apply(new Command.RaiseAlarm(new Alarm(0xa, Alarm.NOSPACE)));
+        append(EntryType.NORMAL, CommandCodec.encode(1, V2_WRITE, checked));
+        apply(v2("POST", "/1/queue", "job"));
+
+        assertInstanceOf(TreeAnswer.Found.class, state.tree().peek("/1/a"));
+        assertInstanceOf(TreeAnswer.Found.class, state.tree().peek("/1/queue/%020d".formatted(4)));
+        var refused =
+                assertThrows(EtcdException.class, () -> etcd.checkAhead(V2_WRITE, Caller.NOBODY));
+        assertEquals(EtcdError.NO_SPACE, refused.error());
+    }
+
+    @Test
+    void v2StoreEndsWith35() {
+        version("3.5.0");
+        assertEquals(Optional.empty(), etcd.objection(V2_WRITE, Caller.NOBODY));
+
+        version("3.6.0");
+        apply(add(0xb, false));
+
+        assertTrue(etcd.objection(V2_WRITE, Caller.NOBODY).isPresent());
+        assertEquals(0, state.tree().index());
+        assertEquals(0, StateMachine.open(store).tree().index());
+    }
+
+    @Test
+    void questionsInTheLogChangeNothing() {
+        StoreHash before = state.hash();
+        apply(InternalRaftRequest.newBuilder().setAlarm(AlarmRequest.getDefaultInstance()));
+        apply(InternalRaftRequest.newBuilder().setRange(RangeRequest.getDefaultInstance()));
+        apply(
+                InternalRaftRequest.newBuilder()
+                        .setDowngradeVersionTest(DowngradeVersionTestRequest.getDefaultInstance()));
+        apply(v2("QGET", "/1/a", ""));
+
+        assertEquals(before, state.hash());
+        assertEquals(5, state.applied().index());
+    }
+
+    @Test
+    void shortLeaseIsRaisedWhenApplied() {
+        apply(new Command.LeaseGrant(7, 1));
+        assertEquals(2, state.lease(7).orElseThrow().ttl());
+    }
+
+    @Test
+    void learnersAreCountedWhenApplied() {
+        version("3.5.0");
+        apply(add(0xb, true));
+        apply(add(0xc, true));
+        version("3.6.0");
+        apply(add(0xd, true));
+        apply(add(0xe, true));
+
+        assertEquals(List.of(0xaL, 0xbL, 0xdL), state.members().stream().map(Member::id).toList());
+    }
+
+    @Test
+    void readsOfATransactionAreTheProposersBefore37() {
+        var write = new Command.PutOp(putCommand("k", "v"));
+        var read =
+                new Command.RangeOp(
+                        new RangeQuery(
+                                bytes("k"),
+                                new byte[0],
+                                0,
+                                0,
+                                RangeQuery.Order.NONE,
+                                RangeQuery.SortTarget.KEY,
+                                false,
+                                false,
+                                0,
+                                0,
+                                0,
+                                0));
+        var txn = new Command.Txn(List.of(), List.of(read, write), List.of(read));
+
+        version("3.6.0");
+        assertEquals(txn, etcd.asApplied(txn, Caller.NOBODY, true));
+        assertEquals(
+                new Command.Txn(List.of(), List.of(write), List.of()),
+                etcd.asApplied(txn, Caller.NOBODY, false));
+
+        version("3.7.0");
+        assertEquals(txn, etcd.asApplied(txn, Caller.NOBODY, false));
+    }
+
+    @Test
+    void grantReplacesTheFirstPermissionOfItsKeyOnly() {
+        apply(new AuthCommand.RoleAdd("r"));
+        apply(grant(Permission.READ, "a", "b"));
+        apply(grant(Permission.READ, "a", "c"));
+        apply(grant(Permission.READWRITE, "a", "b"));
+        apply(grant(Permission.READWRITE, "a", "c"));
+
+        var role = (Result.Permissions) state.apply(new AuthCommand.RoleGet("r"), state.applied());
+        assertEquals(
+                List.of(Permission.READWRITE, Permission.READ, Permission.READWRITE),
+                role.permissions().stream().map(Permission::type).toList());
+    }
+
+    @Test
+    void grantThatDependsOnGosSortIsNeitherProposedNorApplied() {
+        apply(new AuthCommand.RoleAdd("r"));
+        for (int i = 0; i < 13; i++) apply(grant(Permission.READ, "a", "b" + i));
+        Command again = grant(Permission.WRITE, "a", "b3");
+
+        assertTrue(etcd.objection(again, Caller.NOBODY).isPresent());
+        stopsBefore("revoke the permission", () -> apply(again));
+    }
+
+    @Test
+    void unknownRequestStopsTheMember() {
+        stopsBefore(
+                "1400",
+                () ->
+                        apply(
+                                InternalRaftRequest.newBuilder()
+                                        .setUnknownFields(
+                                                UnknownFieldSet.newBuilder()
+                                                        .mergeVarintField(1400, 1)
+                                                        .build())));
+    }
+
+    @Test
+    void laterClusterVersionStopsTheMember() {
+        stopsBefore("3.8.0", () -> version("3.8.0"));
+    }
+
+    @Test
+    void passwordOf34StopsTheMember() {
+        var user = AuthUserAddRequest.newBuilder().setName("u").setPassword("p");
+        stopsBefore("etcd 3.4", () -> apply(InternalRaftRequest.newBuilder().setAuthUserAdd(user)));
+    }
+
+    @Test
+    void versionIsThatOfTheOldestFounderAndStays() {
+        var lowest = new AtomicReference<>(Optional.<String>empty());
+        ClusterVersionAgreement agreement = agreement(lowest::get);
+        agreement.seek();
+        assertEquals(Optional.of("3.0.0"), state.clusterVersion());
+
+        lowest.set(Optional.of("3.5.0"));
+        agreement.tick();
+        lowest.set(Optional.of("3.7.0"));
+        agreement.seek();
+        assertEquals(Optional.of("3.5.0"), state.clusterVersion());
+
+        state.follow(Optional.empty());
+        agreement.seek();
+        assertEquals(Optional.of("3.7.0"), state.clusterVersion());
+    }
+
+    @Test
+    void downgradeLowersTheVersionButNotBelow35() {
+        version("3.6.0");
+        apply(new Command.Downgrade(new DowngradeInfo(true, "3.5.0")));
+        agreement(Optional::empty).seek();
+
+        assertEquals(Optional.of("3.5.0"), state.clusterVersion());
+        assertTrue(
+                etcd.objection(
+                                new Command.Downgrade(new DowngradeInfo(true, "3.4.0")),
+                                Caller.NOBODY)
+                        .isPresent());
+    }
+
+    @Test
+    void oldRulesFinishTheLogAndNobodyGetsItAfterwards() {
+        append(
+                EntryType.NORMAL,
+                CommandCodec.encode(1, new Command.LeaseGrant(7, 1), Caller.NOBODY));
+        StateMachine restarted = StateMachine.open(store);
+
+        var change = new RuleChange(log, restarted, Optional.empty());
+        change.finishOld();
+        change.beginNew();
+
+        assertEquals(2, restarted.lease(7).orElseThrow().ttl());
+        assertEquals(2, log.baseIndex());
+        assertEquals(new Rules(Optional.empty(), 2), StateMachine.open(store).rules());
+    }
+
+    private ClusterVersionAgreement agreement(Supplier<Optional<String>> lowest) {
+        return new ClusterVersionAgreement(
+                state,
+                () -> true,
+                () -> false,
+                command -> {
+                    apply(command);
+                    return CompletableFuture.completedFuture(null);
+                },
+                () -> CompletableFuture.completedFuture(lowest.get()));
+    }
+
+    private void stopsBefore(String reason, Runnable entry) {
+        Applied before = state.applied();
+        var stop = assertThrows(StorageException.Corruption.class, entry::run);
+        assertInstanceOf(UnknownEffectException.class, stop.getCause());
+        assertTrue(stop.getMessage().contains(reason), stop.getMessage());
+        assertEquals(before, state.applied());
+    }
+
+    private static Command add(long id, boolean learner) {
+        return new Command.MemberAdd(
+                new Member(id, "", List.of("http://p" + id), List.of(), learner));
+    }
+
+    private static Command grant(int type, String key, String end) {
+        return new AuthCommand.RoleGrantPermission(
+                "r", Optional.of(new Permission(type, bytes(key), bytes(end))));
+    }
+
+    private static Request.Builder v2(String method, String path, String value) {
+        return Request.newBuilder().setID(1).setMethod(method).setPath(path).setVal(value);
+    }
+
+    private void version(String version) {
+        apply(new Command.ClusterVersion(version));
+    }
+
+    private void apply(Command command) {
+        if (MembershipChange.isOne(command)) {
+            append(EntryType.CONF_CHANGE, ConfChangeCodec.encode(MembershipChange.of(1, command)));
+        } else {
+            append(EntryType.NORMAL, CommandCodec.encode(1, command, Caller.NOBODY));
+        }
+        Replay.run(log, state, any -> true);
+    }
+
+    private void apply(MessageLite.Builder request) {
+        append(EntryType.NORMAL, request.build().toByteArray());
+        Replay.run(log, state, any -> true);
+    }
+
+    private void append(EntryType type, byte[] data) {
+        long index = log.lastIndex() + 1;
+        log.append(
+                        List.of(new LogEntry(index, 1, type.ordinal(), data)),
+                        new HardState(1, 0, index))
+                .join();
+    }
+}

@@ -1,0 +1,158 @@
+package io.quorate.engine.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.raft.ConfState;
+import io.quorate.engine.raft.Snapshot;
+import io.quorate.engine.state.Command;
+import io.quorate.engine.state.EtcdPeers;
+import io.quorate.engine.state.Member;
+import io.quorate.engine.state.Rules;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.tree.TreeCommand;
+import io.quorate.spi.storage.Applied;
+import io.quorate.spi.storage.Install;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.tck.StorageTesting;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.ServiceLoader;
+
+/** What travels in which half of a snapshot. MixedLifeTest exchanges them with a real etcd. */
+final class EtcdSnapshotsTest {
+    private static final long LEARNER = -2;
+    private static final ConfState RAFT =
+            new ConfState(List.of(1L), List.of(LEARNER), List.of(), List.of(), false);
+
+    @TempDir Path folder;
+    private StateMachine sender;
+    private StateMachine receiver;
+    private EtcdSnapshots format;
+
+    @BeforeEach
+    void fillSender() {
+        format = new EtcdSnapshots(folder.resolve("incoming.db"));
+        sender = emptyState();
+        receiver = emptyState();
+        receiver.follow(Optional.of(new EtcdPeers(2, 1)));
+        for (long id : new long[] {1, LEARNER, 3}) add(id);
+        apply(new Command.MemberRemove(3));
+        apply(new Command.MemberAttributes(1, "one", List.of("http://c")));
+        apply(new Command.LeaseGrant(7, 60));
+        apply(new Command.Put(new byte[] {1}, new byte[] {2}, 7, false, false, false));
+        apply(
+                new Command.TreeChange(
+                        new TreeCommand.Create(
+                                "/1/d/_k",
+                                "old key",
+                                false,
+                                false,
+                                1_900_000_000_000_000_001L,
+                                0)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3.5.0,true", "3.6.0,false", "3.7.0,false"})
+    void v2KeysAreInTheJsonUpTo35(String version, boolean inJson) throws IOException {
+        apply(new Command.ClusterVersion(version));
+
+        send(sender.applied().index(), RAFT, json());
+
+        assertEquals(inJson, new String(json(), StandardCharsets.UTF_8).contains("old key"));
+        assertEquals(sender.tree().hash(), receiver.tree().hash());
+        assertEquals(sender.hashKv(0), receiver.hashKv(0));
+        assertEquals(sender.leases(), receiver.leases());
+        assertEquals(sender.members(), receiver.members());
+        assertEquals(Optional.of(version), receiver.clusterVersion());
+        assertTrue(receiver.isRemovedMember(3));
+        assertNotNull(receiver.meta(Rules.ROW));
+        assertFalse(Files.exists(folder.resolve("incoming.db")));
+    }
+
+    @Test
+    void membersAreThoseOfTheJsonUpTo35() throws IOException {
+        apply(new Command.ClusterVersion("3.5.0"));
+        List<Member> members = sender.members();
+        byte[] json = json();
+        add(4);
+
+        send(sender.applied().index(), RAFT, json);
+
+        assertEquals(members, receiver.members());
+    }
+
+    @Test
+    void snapshotThatWouldMisleadIsRefused() {
+        apply(new Command.ClusterVersion("3.7.0"));
+        refused("came with a file of index", sender.applied().index() - 1);
+        add(4);
+        refused("its sender's Raft has", sender.applied().index());
+        apply(new Command.ClusterVersion("3.8.0"));
+        refused("upgrade this member", sender.applied().index());
+    }
+
+    private void refused(String reason, long index) {
+        IOException refusal = assertThrows(IOException.class, () -> send(index, RAFT, json()));
+        assertTrue(refusal.getMessage().contains(reason), refusal.getMessage());
+        assertEquals(0, receiver.applied().index());
+    }
+
+    private StateMachine emptyState() {
+        StorageProvider memory =
+                ServiceLoader.load(StorageProvider.class).stream()
+                        .map(ServiceLoader.Provider::get)
+                        .filter(plugin -> plugin.name().equals("memory"))
+                        .findAny()
+                        .orElseThrow();
+        return StateMachine.open(memory.openState(StorageTesting.env(folder)));
+    }
+
+    private byte[] json() {
+        try (ReadView view = sender.view()) {
+            return format.data(view);
+        }
+    }
+
+    private void send(long index, ConfState raft, byte[] json) throws IOException {
+        var body = new ByteArrayOutputStream();
+        try (ReadView view = sender.view();
+                Install install = receiver.beginInstall(new Applied(index, 1))) {
+            format.write(view, body);
+            format.read(
+                    new Snapshot(index, 1, raft, json),
+                    new ByteArrayInputStream(body.toByteArray()),
+                    install);
+            receiver.replace(install);
+        }
+    }
+
+    private void add(long id) {
+        apply(
+                new Command.MemberAdd(
+                        new Member(id, "", List.of("http://p" + id), List.of(), id == LEARNER)));
+    }
+
+    private void apply(Command command) {
+        sender.apply(command, new Applied(sender.applied().index() + 1, 1));
+        sender.commit(StateStore.Durability.FORCE).join();
+    }
+}
