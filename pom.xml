@@ -53,6 +53,7 @@
     <module>transports/link</module>
     <module>transports/tcp</module>
     <module>transports/http2</module>
+    <module>transports/rafthttp</module>
     <module>discovery/static</module>
     <module>discovery/dns</module>
     <module>discovery/token</module>
@@ -515,6 +516,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-transports-http2</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-transports-rafthttp</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

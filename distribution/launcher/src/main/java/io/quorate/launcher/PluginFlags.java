@@ -63,7 +63,7 @@ final class PluginFlags {
                             "tcp",
                             "",
                             Support.WORKS,
-                            "Plugin that carries messages between members, tcp or http2; the same in all of them.",
+                            "Plugin that carries messages between members: tcp, http2, or rafthttp beside members of etcd; the same in all of them.",
                             ""),
                     Flag.of(
                             "transport-setting",

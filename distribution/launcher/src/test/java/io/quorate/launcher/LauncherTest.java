@@ -359,15 +359,16 @@ class LauncherTest {
         List<String> lines = text(out).lines().toList();
         List<String> starts =
                 List.of(
-                        "file      storage (log, state)    ",
-                        "memory    storage (log, state)    ",
-                        "xodus     storage (log, state)    ",
-                        "http2     transport               ",
-                        "tcp       transport               ",
-                        "dns       discovery               ",
-                        "static    discovery               ",
-                        "token     discovery               ",
-                        "url       discovery               ");
+                        "file        storage (log, state)    ",
+                        "memory      storage (log, state)    ",
+                        "xodus       storage (log, state)    ",
+                        "http2       transport               ",
+                        "rafthttp    transport               ",
+                        "tcp         transport               ",
+                        "dns         discovery               ",
+                        "static      discovery               ",
+                        "token       discovery               ",
+                        "url         discovery               ");
         assertEquals(starts.size(), lines.size(), text(out));
         for (int i = 0; i < lines.size(); i++) {
             assertTrue(lines.get(i).startsWith(starts.get(i)), lines.get(i));

@@ -1,274 +1,224 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.raft.ConfState;
+import static com.google.protobuf.CodedOutputStream.computeByteArraySizeNoTag;
+import static com.google.protobuf.CodedOutputStream.computeUInt64SizeNoTag;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.WireFormat;
+
 import io.quorate.engine.raft.Entry;
 import io.quorate.engine.raft.EntryType;
 import io.quorate.engine.raft.Message;
 import io.quorate.engine.raft.MessageType;
 import io.quorate.engine.raft.Snapshot;
 
+import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /**
- * Raft messages as bytes between members:
+ * Raft messages as bytes between members: etcd's {@code raftpb.Message}, on every transport (ADR
+ * 23). Fields go from the records to an array of the exact size and back; generated classes between
+ * them would cost objects for each entry and one more copy of its data.
  *
- * <pre>
- * byte    format, 1
- * byte    type, the ordinal of {@link MessageType}
- * byte    1: rejected, 2: with a snapshot
- * 8 bytes to; 8 bytes from
- * varint  term, logTerm, index, commit, vote, rejectHint
- * bytes   context
- * varint  number of entries; for each: byte type, varint term, varint index, bytes data
- * if so   snapshot: varint index, varint term, four lists of ids, byte autoLeave, bytes data
- * </pre>
- *
- * {@code bytes} are a varint of their number and themselves, a list of ids is its number and 8
- * bytes each, a varint has seven bits per byte, lowest first. The responses of storage messages
- * never leave the member and are not carried.
+ * <p>The type is written first, where a transport can look at it. Numbers are written even when
+ * they are 0, as etcd 3.5 and 3.6 do, and need not be there when they are read. The responses of
+ * storage messages never leave the member and are not carried.
  */
 public final class MessageCodec {
-    private static final byte FORMAT = 1;
-    private static final int REJECTED = 1;
-    private static final int SNAPSHOT = 2;
+    private static final int NUMBER = WireFormat.WIRETYPE_VARINT;
+    private static final int BYTES = WireFormat.WIRETYPE_LENGTH_DELIMITED;
+
+    // Tags of a message. Each tag here takes one byte.
+    private static final int TYPE = 1 << 3 | NUMBER;
+    private static final int TO = 2 << 3 | NUMBER;
+    private static final int FROM = 3 << 3 | NUMBER;
+    private static final int TERM = 4 << 3 | NUMBER;
+    private static final int LOG_TERM = 5 << 3 | NUMBER;
+    private static final int INDEX = 6 << 3 | NUMBER;
+    private static final int ENTRY = 7 << 3 | BYTES;
+    private static final int COMMIT = 8 << 3 | NUMBER;
+    private static final int SNAPSHOT = 9 << 3 | BYTES;
+    private static final int REJECT = 10 << 3 | NUMBER;
+    private static final int REJECT_HINT = 11 << 3 | NUMBER;
+    private static final int CONTEXT = 12 << 3 | BYTES;
+    private static final int VOTE = 13 << 3 | NUMBER;
+
+    // Tags of an entry.
+    private static final int ENTRY_TYPE = 1 << 3 | NUMBER;
+    private static final int ENTRY_TERM = 2 << 3 | NUMBER;
+    private static final int ENTRY_INDEX = 3 << 3 | NUMBER;
+    private static final int ENTRY_DATA = 4 << 3 | BYTES;
+
     private static final MessageType[] TYPES = MessageType.values();
     private static final EntryType[] ENTRY_TYPES = EntryType.values();
-
-    /** Bytes of a message beside its entries, as a guess for the first buffer. */
-    private static final int HEAD_BYTES = 64;
-
-    private static final int ENTRY_HEAD_BYTES = 24;
+    private static final byte[] NOTHING = {};
 
     private MessageCodec() {}
 
     static byte[] encode(Message message) {
-        Output out = new Output(size(message));
-        out.u8(FORMAT);
-        out.u8(message.type().ordinal());
-        out.u8((message.reject() ? REJECTED : 0) | (message.snapshot() != null ? SNAPSHOT : 0));
-        out.fixed(message.to());
-        out.fixed(message.from());
-        out.varint(message.term());
-        out.varint(message.logTerm());
-        out.varint(message.index());
-        out.varint(message.commit());
-        out.varint(message.vote());
-        out.varint(message.rejectHint());
-        out.bytes(message.context());
-        out.varint(message.entries().size());
-        for (Entry entry : message.entries()) {
-            out.u8(entry.type().ordinal());
-            out.varint(entry.term());
-            out.varint(entry.index());
-            out.bytes(entry.data());
+        byte[] snapshot =
+                message.snapshot() == null ? NOTHING : SnapshotCodec.encode(message.snapshot());
+        byte[] bytes = new byte[Math.toIntExact(size(message) + size(snapshot))];
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+        try {
+            write(out, TYPE, message.type().ordinal());
+            write(out, TO, message.to());
+            write(out, FROM, message.from());
+            write(out, TERM, message.term());
+            write(out, LOG_TERM, message.logTerm());
+            write(out, INDEX, message.index());
+            for (Entry entry : message.entries()) {
+                write(out, ENTRY, size(entry));
+                write(out, ENTRY_TYPE, entry.type().ordinal());
+                write(out, ENTRY_TERM, entry.term());
+                write(out, ENTRY_INDEX, entry.index());
+                write(out, ENTRY_DATA, entry.data());
+            }
+            write(out, COMMIT, message.commit());
+            write(out, SNAPSHOT, snapshot);
+            write(out, REJECT, message.reject() ? 1 : 0);
+            write(out, REJECT_HINT, message.rejectHint());
+            write(out, CONTEXT, message.context());
+            write(out, VOTE, message.vote());
+        } catch (IOException e) {
+            throw new AssertionError("the size was reckoned too small", e);
         }
-        if (message.snapshot() != null) {
-            write(out, message.snapshot());
-        }
-        return out.done();
+        out.checkNoSpaceLeft();
+        return bytes;
     }
 
-    private static int size(Message message) {
-        long size = HEAD_BYTES + message.context().length;
-        for (Entry entry : message.entries()) {
-            size += ENTRY_HEAD_BYTES + entry.data().length;
-        }
-        return Math.toIntExact(size);
+    private static void write(CodedOutputStream out, int tag, long number) throws IOException {
+        out.write((byte) tag);
+        out.writeUInt64NoTag(number);
     }
 
-    private static void write(Output out, Snapshot snapshot) {
-        out.varint(snapshot.index());
-        out.varint(snapshot.term());
-        out.ids(snapshot.conf().voters());
-        out.ids(snapshot.conf().learners());
-        out.ids(snapshot.conf().votersOutgoing());
-        out.ids(snapshot.conf().learnersNext());
-        out.u8(snapshot.conf().autoLeave() ? 1 : 0);
-        out.bytes(snapshot.data());
+    private static void write(CodedOutputStream out, int tag, byte[] bytes) throws IOException {
+        if (bytes.length == 0) return;
+        out.write((byte) tag);
+        out.writeByteArrayNoTag(bytes);
+    }
+
+    /** Without the snapshot. */
+    private static long size(Message message) {
+        long size = size(message.type().ordinal()) + size(message.to()) + size(message.from());
+        size += size(message.term()) + size(message.logTerm()) + size(message.index());
+        size += size(message.commit()) + size(message.context()) + size(message.vote());
+        size += size(message.reject() ? 1 : 0) + size(message.rejectHint());
+        for (Entry entry : message.entries()) {
+            int entryBytes = size(entry);
+            size += size(entryBytes) + entryBytes;
+        }
+        return size;
+    }
+
+    private static int size(Entry entry) {
+        return size(entry.type().ordinal())
+                + size(entry.term())
+                + size(entry.index())
+                + size(entry.data());
+    }
+
+    private static int size(long number) {
+        return 1 + computeUInt64SizeNoTag(number);
+    }
+
+    private static int size(byte[] bytes) {
+        return bytes.length == 0 ? 0 : 1 + computeByteArraySizeNoTag(bytes);
     }
 
     /**
+     * Reads a message. The transport vouches that it is whole: protobuf has no mark for the end.
+     *
      * @throws IllegalArgumentException for bytes that are no message; nothing is known of the
      *     sender then but that it is of another release, or broken
      */
     public static Message decode(byte[] bytes) {
         try {
-            Input in = new Input(bytes);
-            if (in.u8() != FORMAT) {
-                throw new IllegalArgumentException("a message of an unknown format");
-            }
-            MessageType type = TYPES[in.u8()];
-            int flags = in.u8();
-            long to = in.fixed();
-            long from = in.fixed();
-            long term = in.varint();
-            long logTerm = in.varint();
-            long index = in.varint();
-            long commit = in.varint();
-            long vote = in.varint();
-            long rejectHint = in.varint();
-            byte[] context = in.bytes();
-            List<Entry> entries = entries(in);
-            Snapshot snapshot = (flags & SNAPSHOT) != 0 ? snapshot(in) : null;
-            in.end();
-            return new Message(
-                    type,
-                    to,
-                    from,
-                    term,
-                    logTerm,
-                    index,
-                    entries,
-                    commit,
-                    vote,
-                    snapshot,
-                    (flags & REJECTED) != 0,
-                    rejectHint,
-                    context,
-                    List.of());
-        } catch (IndexOutOfBoundsException e) {
+            return message(CodedInputStream.newInstance(bytes));
+        } catch (IOException e) {
             throw new IllegalArgumentException("a message that is cut off or makes no sense", e);
         }
     }
 
-    private static List<Entry> entries(Input in) {
-        int count = in.length();
-        if (count == 0) {
-            return List.of();
+    private static Message message(CodedInputStream in) throws IOException {
+        MessageType type = null;
+        long to = 0;
+        long from = 0;
+        long term = 0;
+        long logTerm = 0;
+        long index = 0;
+        long commit = 0;
+        long vote = 0;
+        long rejectHint = 0;
+        boolean reject = false;
+        byte[] context = NOTHING;
+        Snapshot snapshot = null;
+        List<Entry> entries = new ArrayList<>();
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            switch (tag) {
+                case TYPE -> type = known(TYPES, in.readUInt64(), "a message");
+                case TO -> to = in.readUInt64();
+                case FROM -> from = in.readUInt64();
+                case TERM -> term = in.readUInt64();
+                case LOG_TERM -> logTerm = in.readUInt64();
+                case INDEX -> index = in.readUInt64();
+                case ENTRY -> entries.add(entry(in));
+                case COMMIT -> commit = in.readUInt64();
+                case SNAPSHOT -> snapshot = SnapshotCodec.decode(in.readByteArray());
+                case REJECT -> reject = in.readBool();
+                case REJECT_HINT -> rejectHint = in.readUInt64();
+                case CONTEXT -> context = in.readByteArray();
+                case VOTE -> vote = in.readUInt64();
+                default -> in.skipField(tag);
+            }
         }
-        List<Entry> entries = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) {
-            EntryType type = ENTRY_TYPES[in.u8()];
-            long term = in.varint();
-            long index = in.varint();
-            entries.add(new Entry(term, index, type, in.bytes()));
-        }
-        return entries;
+        if (type == null) throw new IllegalArgumentException("a message without a type");
+        return new Message(
+                type,
+                to,
+                from,
+                term,
+                logTerm,
+                index,
+                entries,
+                commit,
+                vote,
+                snapshot,
+                reject,
+                rejectHint,
+                context,
+                List.of());
     }
 
-    private static Snapshot snapshot(Input in) {
-        long index = in.varint();
-        long term = in.varint();
-        ConfState conf = new ConfState(in.ids(), in.ids(), in.ids(), in.ids(), in.u8() != 0);
-        return new Snapshot(index, term, conf, in.bytes());
+    private static Entry entry(CodedInputStream in) throws IOException {
+        int outer = in.pushLimit(in.readRawVarint32());
+        EntryType type = EntryType.NORMAL;
+        long term = 0;
+        long index = 0;
+        byte[] data = NOTHING;
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            switch (tag) {
+                case ENTRY_TYPE -> type = known(ENTRY_TYPES, in.readUInt64(), "an entry");
+                case ENTRY_TERM -> term = in.readUInt64();
+                case ENTRY_INDEX -> index = in.readUInt64();
+                case ENTRY_DATA -> data = in.readByteArray();
+                // The log would lose the field, and differ from the leader's.
+                default ->
+                        throw new IllegalArgumentException(
+                                "an entry with the unknown field "
+                                        + WireFormat.getTagFieldNumber(tag));
+            }
+        }
+        in.popLimit(outer);
+        return new Entry(term, index, type, data);
     }
 
-    private static final class Output {
-        private static final int VARINT_BYTES_MAX = 10;
-
-        private byte[] buffer;
-        private int at;
-
-        private Output(int capacity) {
-            buffer = new byte[capacity];
+    private static <T> T known(T[] types, long number, String what) {
+        if (number < 0 || number >= types.length) {
+            throw new IllegalArgumentException(what + " of the unknown type " + number);
         }
-
-        private void room(int bytes) {
-            if (buffer.length - at < bytes) {
-                buffer = Arrays.copyOf(buffer, Math.max(buffer.length * 2, at + bytes));
-            }
-        }
-
-        private void u8(int value) {
-            room(1);
-            buffer[at++] = (byte) value;
-        }
-
-        private void fixed(long value) {
-            for (int shift = 56; shift >= 0; shift -= 8) {
-                u8((int) (value >>> shift));
-            }
-        }
-
-        private void varint(long value) {
-            room(VARINT_BYTES_MAX);
-            long rest = value;
-            for (; (rest & ~0x7fL) != 0; rest >>>= 7) {
-                buffer[at++] = (byte) (rest | 0x80);
-            }
-            buffer[at++] = (byte) rest;
-        }
-
-        private void bytes(byte[] bytes) {
-            varint(bytes.length);
-            room(bytes.length);
-            System.arraycopy(bytes, 0, buffer, at, bytes.length);
-            at += bytes.length;
-        }
-
-        private void ids(List<Long> ids) {
-            varint(ids.size());
-            ids.forEach(this::fixed);
-        }
-
-        private byte[] done() {
-            return at == buffer.length ? buffer : Arrays.copyOf(buffer, at);
-        }
-    }
-
-    private static final class Input {
-        private final byte[] buffer;
-        private int at;
-
-        private Input(byte[] buffer) {
-            this.buffer = buffer;
-        }
-
-        private int u8() {
-            return buffer[at++] & 0xff;
-        }
-
-        private long fixed() {
-            long value = 0;
-            for (int i = 0; i < Long.BYTES; i++) {
-                value = value << 8 | u8();
-            }
-            return value;
-        }
-
-        private long varint() {
-            long value = 0;
-            for (int shift = 0; shift < Long.SIZE; shift += 7) {
-                int b = u8();
-                value |= (long) (b & 0x7f) << shift;
-                if (b < 0x80) {
-                    return value;
-                }
-            }
-            throw new IllegalArgumentException("a number of more than 64 bits");
-        }
-
-        /** A number of things that follow, each of at least one byte. */
-        private int length() {
-            long length = varint();
-            if (length < 0 || length > buffer.length - at) {
-                throw new IndexOutOfBoundsException("a length of " + length);
-            }
-            return (int) length;
-        }
-
-        private byte[] bytes() {
-            int length = length();
-            byte[] bytes = Arrays.copyOfRange(buffer, at, at + length);
-            at += length;
-            return bytes;
-        }
-
-        private List<Long> ids() {
-            int count = length();
-            List<Long> ids = new ArrayList<>(count);
-            for (int i = 0; i < count; i++) {
-                ids.add(fixed());
-            }
-            return ids;
-        }
-
-        private void end() {
-            if (at != buffer.length) {
-                throw new IllegalArgumentException("a message with bytes after its end");
-            }
-        }
+        return types[(int) number];
     }
 }

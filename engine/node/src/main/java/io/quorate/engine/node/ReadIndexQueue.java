@@ -31,7 +31,10 @@ final class ReadIndexQueue {
     private final Deque<Round> confirmed = new ArrayDeque<>();
     private List<Waiter> arrived = new ArrayList<>();
     private List<Waiter> inFlight = List.of();
-    private long roundId;
+
+    // The round in flight was asked for under each id from the first to the last.
+    private long firstId;
+    private long lastId;
     private int ticksInFlight;
 
     /**
@@ -39,7 +42,7 @@ final class ReadIndexQueue {
      */
     ReadIndexQueue(NodeMetrics metrics, long firstRound) {
         this.metrics = metrics;
-        this.roundId = firstRound;
+        this.lastId = firstRound;
     }
 
     void add(Waiter waiter) {
@@ -56,9 +59,9 @@ final class ReadIndexQueue {
         if (mayStart()) {
             inFlight = arrived;
             arrived = new ArrayList<>();
-            roundId++;
+            firstId = lastId + 1;
             ticksInFlight = 0;
-            raft.readIndex(context());
+            raft.readIndex(nextContext());
         }
     }
 
@@ -68,11 +71,7 @@ final class ReadIndexQueue {
      * @param now by the monotonic clock
      */
     void confirm(ReadState state, long applied, long now) {
-        boolean current =
-                state.context().length == Long.BYTES
-                        && ByteBuffer.wrap(state.context()).getLong() == roundId
-                        && !inFlight.isEmpty();
-        if (!current) {
+        if (inFlight.isEmpty() || !isOfThisRound(state.context())) {
             return;
         }
         Round round = new Round(state.index(), now, inFlight);
@@ -95,7 +94,7 @@ final class ReadIndexQueue {
     /** One tick: asks again for a round that got lost, and gives up callers that waited long. */
     void tick(RawNode raft, long now) {
         if (!inFlight.isEmpty() && ++ticksInFlight % RETRY_TICKS == 0) {
-            raft.readIndex(context());
+            raft.readIndex(nextContext());
         }
         arrived = withoutLate(arrived, now);
         inFlight = withoutLate(inFlight, now);
@@ -128,8 +127,18 @@ final class ReadIndexQueue {
         }
     }
 
-    private byte[] context() {
-        return ByteBuffer.allocate(Long.BYTES).putLong(roundId).array();
+    /**
+     * No context is used twice. A leader of etcd 3.5 or 3.6 tells its rounds of heartbeats apart by
+     * it, and would count late answers to the first attempt for the second.
+     */
+    private byte[] nextContext() {
+        return ByteBuffer.allocate(Long.BYTES).putLong(++lastId).array();
+    }
+
+    private boolean isOfThisRound(byte[] context) {
+        if (context.length != Long.BYTES) return false;
+        long attempt = ByteBuffer.wrap(context).getLong() - firstId;
+        return attempt >= 0 && attempt <= lastId - firstId;
     }
 
     private List<Waiter> withoutLate(List<Waiter> waiters, long now) {

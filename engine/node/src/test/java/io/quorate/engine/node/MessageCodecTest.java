@@ -2,7 +2,9 @@ package io.quorate.engine.node;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.raft.ConfState;
 import io.quorate.engine.raft.Entry;
@@ -14,7 +16,7 @@ import io.quorate.engine.raft.Snapshot;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 
@@ -40,17 +42,59 @@ final class MessageCodecTest {
 
     @Test
     void bytesThatAreNoMessageAreRefused() {
-        Random random = new Random(3);
-        byte[] bytes = MessageCodec.encode(message(random));
-        for (int length = 0; length < bytes.length; length++) {
-            byte[] part = Arrays.copyOf(bytes, length);
-            assertThrows(IllegalArgumentException.class, () -> MessageCodec.decode(part));
-        }
-        byte[] more = Arrays.copyOf(bytes, bytes.length + 1);
-        assertThrows(IllegalArgumentException.class, () -> MessageCodec.decode(more));
-        byte[] other = bytes.clone();
-        other[0] = 9;
-        assertThrows(IllegalArgumentException.class, () -> MessageCodec.decode(other));
+        assertRefused("", "without a type");
+        assertRefused("0803 10", "cut off");
+        assertRefused("0803 3a06 1005", "cut off");
+        assertRefused("0803 00", "makes no sense");
+        assertRefused("0863", "a message of the unknown type 99");
+        assertRefused("0803 3a02 0803", "an entry of the unknown type 3");
+        assertRefused("0803 3a02 2801", "an entry with the unknown field 5");
+    }
+
+    @Test
+    void fieldsHaveTheNumbersOfRaftpb() {
+        var entry = new Entry(5, 8, EntryType.CONF_CHANGE, new byte[] {42});
+        var conf = new ConfState(List.of(1L, 2L), List.of(3L), List.of(4L), List.of(5L), true);
+        var snapshot = new Snapshot(9, 5, conf, new byte[] {43});
+        var message =
+                new Message(
+                        MessageType.APP,
+                        2,
+                        1,
+                        5,
+                        4,
+                        7,
+                        List.of(entry),
+                        6,
+                        0,
+                        snapshot,
+                        true,
+                        3,
+                        new byte[] {44},
+                        List.of());
+        assertArrayEquals(
+                hex(
+                        "0803 1002 1801 2005 2804 3007 3a09 0801 1005 1808 22012a 4006"
+                                + " 4a17 0a012b 1212 0a0c 0801 0802 1003 1804 2005 2801 1009 1805"
+                                + " 5001 5803 62012c 6800"),
+                MessageCodec.encode(message));
+    }
+
+    @Test
+    void theEmptySnapshotInMessagesOfEtcd35IsNone() {
+        Message beat = MessageCodec.decode(hex("0808 1002 4a0a 1208 0a02 2800 1000 1800"));
+        assertEquals(MessageType.HEARTBEAT, beat.type());
+        assertNull(beat.snapshot());
+    }
+
+    private static void assertRefused(String bytes, String why) {
+        var thrown =
+                assertThrows(IllegalArgumentException.class, () -> MessageCodec.decode(hex(bytes)));
+        assertTrue(thrown.getMessage().contains(why), thrown.getMessage());
+    }
+
+    private static byte[] hex(String digits) {
+        return HexFormat.of().parseHex(digits.replace(" ", ""));
     }
 
     private static Message message(Random random) {
@@ -63,7 +107,7 @@ final class MessageCodecTest {
                 random.nextBoolean()
                         ? null
                         : new Snapshot(
-                                number(random),
+                                number(random) | 1,
                                 number(random),
                                 new ConfState(
                                         ids(random),

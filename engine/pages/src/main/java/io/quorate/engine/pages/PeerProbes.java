@@ -79,8 +79,8 @@ final class PeerProbes implements HttpService {
     }
 
     /**
-     * A revision comes as etcd's members send it, as JSON in the body of the GET; or in the query,
-     * for clients that send no body with a GET, such as the JDK's and so our own members.
+     * A revision comes as members send it, as JSON in the body of the GET; or in the query, for
+     * clients that send no body with a GET, such as the JDK's.
      */
     private void hash(ServerRequest request, ServerResponse response) {
         if (isOfAnotherCluster(request, response)) {

@@ -75,7 +75,7 @@ final class PeerNetwork implements Network {
 
     @Override
     public boolean reachesEtcd() {
-        return provider.name().equals("rafthttp");
+        return provider.reachesEtcd();
     }
 
     @Override

@@ -23,6 +23,15 @@ public interface TransportProvider extends Plugin {
     }
 
     /**
+     * Whether members of etcd may be at the other end. The server then keeps to what those
+     * understand: the body of a snapshot, for one, is a database file of etcd. Messages and the
+     * headers of snapshots are etcd's {@code raftpb.Message} in any case.
+     */
+    default boolean reachesEtcd() {
+        return false;
+    }
+
+    /**
      * Binds the addresses of {@link TransportEnv#listen()} and starts to accept. What comes in may
      * reach the handler before this returns. Nothing is bound or running when it throws.
      *

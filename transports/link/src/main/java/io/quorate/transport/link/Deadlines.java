@@ -10,13 +10,16 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /** Cuts sockets that take too long, where a time-out of each single read would not. */
-final class Deadlines implements AutoCloseable {
+public final class Deadlines implements AutoCloseable {
     private final ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(
                     Thread.ofPlatform().daemon().name("peer-deadlines").factory());
 
+    /** Its one thread starts with the first deadline. */
+    public Deadlines() {}
+
     /** Closes {@code target} after so long, unless the handle is closed before. */
-    Handle closing(Closeable target, Duration after) {
+    public Handle closing(Closeable target, Duration after) {
         try {
             Future<?> cut =
                     timer.schedule(() -> cut(target), after.toNanos(), TimeUnit.NANOSECONDS);
@@ -29,7 +32,7 @@ final class Deadlines implements AutoCloseable {
     }
 
     /** Runs {@code task} once per period, each time on a new thread, until the handle closes. */
-    Handle repeating(Duration period, Runnable task) {
+    public Handle repeating(Duration period, Runnable task) {
         long nanos = period.toNanos();
         Runnable aside = () -> Thread.ofVirtual().start(task);
         try {
@@ -55,7 +58,7 @@ final class Deadlines implements AutoCloseable {
     }
 
     /** A deadline that can be called off. */
-    interface Handle extends AutoCloseable {
+    public interface Handle extends AutoCloseable {
         @Override
         void close();
     }

@@ -11,8 +11,6 @@ import java.net.SocketException;
 import java.net.URI;
 
 import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLSocket;
 
 /** Makes connections to peers, up to the point where the peer has let this member in. */
 final class Dialer {
@@ -41,7 +39,7 @@ final class Dialer {
             raw.setTcpNoDelay(true);
             raw.setSoTimeout(timeout);
             raw.connect(new InetSocketAddress(url.getHost(), url.getPort()), timeout);
-            Socket secured = secured(raw, url);
+            Socket secured = PeerTls.connect(env, raw, url, carrier.applicationProtocols());
             Connection connection = welcomed(raw, secured, peer, url, lane);
             connection.readTimeout((int) settings.idleTimeout().toMillis());
             done = true;
@@ -56,7 +54,7 @@ final class Dialer {
             }
             throw new Refused(
                     Refusal.OTHER_TRANSPORT,
-                    "the server at %s does not answer in the protocol of the transport \"%s\"; start all members of a cluster with the same --transport, and check the peer URL"
+                    "the server at %s does not answer in the protocol of the transport \"%s\"; start all members of a cluster with the same --transport (rafthttp beside members of etcd), and check the peer URL"
                             .formatted(url, carrier.name()));
         } finally {
             if (!done) raw.close();
@@ -73,54 +71,8 @@ final class Dialer {
             greet(connection.wire(), peer, lane);
             return connection;
         } catch (SocketException | SSLException e) {
-            throw explained(secured, e);
+            throw PeerTls.explained(secured, e);
         }
-    }
-
-    /**
-     * TLS 1.3 tells a client only after the handshake that its certificate is refused, when the
-     * first thing that it wrote has perhaps met a closed connection.
-     */
-    private static IOException explained(Socket secured, IOException e) {
-        if (!(secured instanceof SSLSocket)) return e;
-        String alert = String.valueOf(e.getMessage());
-        if (e instanceof SocketException) {
-            try {
-                secured.getInputStream().read();
-            } catch (SSLException told) {
-                alert = told.getMessage();
-            } catch (IOException nothing) {
-                return e;
-            }
-        }
-        if (!alert.contains("certificate") && !alert.contains("unknown_ca")) return e;
-        return new SSLException(
-                "the peer does not take this member's certificate; its log says why (%s)"
-                        .formatted(alert),
-                e);
-    }
-
-    private Socket secured(Socket raw, URI url) throws IOException {
-        if (!"https".equals(url.getScheme())) return raw;
-        if (env.tls().isEmpty()) {
-            throw new IOException(
-                    url
-                            + " asks for TLS, but this member has no keys; give --peer-cert-file,"
-                            + " --peer-key-file and --peer-trusted-ca-file");
-        }
-        SSLSocket secured =
-                (SSLSocket)
-                        env.tls()
-                                .get()
-                                .client()
-                                .getSocketFactory()
-                                .createSocket(raw, url.getHost(), url.getPort(), true);
-        SSLParameters parameters = env.tls().get().clientParameters();
-        parameters.setEndpointIdentificationAlgorithm("HTTPS");
-        parameters.setApplicationProtocols(carrier.applicationProtocols().toArray(String[]::new));
-        secured.setSSLParameters(parameters);
-        secured.startHandshake();
-        return secured;
     }
 
     private void greet(Wire wire, Peer peer, Hello.Lane lane) throws IOException {

@@ -10,12 +10,12 @@ import java.util.Optional;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /** Lets calls through to the handler until it closes, which waits for those inside. */
-final class Gate implements TransportHandler, AutoCloseable {
+public final class Gate implements TransportHandler, AutoCloseable {
     private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
     private final TransportHandler handler;
     private boolean closed;
 
-    Gate(TransportHandler handler) {
+    public Gate(TransportHandler handler) {
         this.handler = handler;
     }
 

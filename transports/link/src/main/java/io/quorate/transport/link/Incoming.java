@@ -1,13 +1,11 @@
 package io.quorate.transport.link;
 
 import static java.lang.System.Logger.Level.DEBUG;
-import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.spi.transport.HttpFallback;
 import io.quorate.spi.transport.Refusal;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportHandler;
-import io.quorate.spi.transport.TransportTls;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -17,18 +15,9 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-
-import javax.net.ssl.SNIHostName;
-import javax.net.ssl.SNIMatcher;
-import javax.net.ssl.SNIServerName;
-import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLSocket;
-import javax.net.ssl.StandardConstants;
 
 /** One connection that somebody made to this member, from its first byte to its end. */
 final class Incoming implements Runnable, AutoCloseable {
@@ -91,7 +80,7 @@ final class Incoming implements Runnable, AutoCloseable {
             try (var _ = deadlines.closing(raw, patience)) {
                 raw.setTcpNoDelay(true);
                 raw.setSoTimeout((int) patience.toMillis());
-                secured = secured();
+                secured = secure ? PeerTls.accept(env, raw, serverProtocols()) : raw;
                 head = secured.getInputStream().readNBytes(Carrier.HEAD_BYTES);
                 if (head.length == Carrier.HEAD_BYTES && carrier.recognises(head)) {
                     connection =
@@ -125,52 +114,6 @@ final class Incoming implements Runnable, AutoCloseable {
                     DEBUG,
                     "connection of %s from %s ended: %s"
                             .formatted(who, raw.getRemoteSocketAddress(), e.getMessage()));
-        }
-    }
-
-    private Socket secured() throws IOException {
-        if (!secure) return raw;
-        TransportTls tls = env.tls().orElseThrow();
-        InputStream nothingReadYet = new ByteArrayInputStream(NOTHING);
-        SSLSocket secured =
-                (SSLSocket) tls.server().getSocketFactory().createSocket(raw, nothingReadYet, true);
-        SSLParameters parameters = tls.serverParameters();
-        parameters.setApplicationProtocols(serverProtocols());
-        AskedName asked = new AskedName();
-        parameters.setSNIMatchers(List.of(asked));
-        secured.setSSLParameters(parameters);
-        try {
-            secured.startHandshake();
-        } catch (IOException e) {
-            // The fields are those of etcd's line (TL-20).
-            Map<String, Object> fields = new LinkedHashMap<>();
-            fields.put("remote-addr", remote());
-            fields.put("server-name", asked.name);
-            fields.put("error", String.valueOf(e.getMessage()));
-            LOG.log(WARNING, "rejected connection on peer endpoint", fields);
-            throw e;
-        }
-        return secured;
-    }
-
-    /** As Go prints addresses. */
-    private String remote() {
-        String host = raw.getInetAddress().getHostAddress();
-        return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + raw.getPort();
-    }
-
-    /** The name that a client asks for, which the session of a handshake that fails has lost. */
-    private static final class AskedName extends SNIMatcher {
-        private volatile String name = "";
-
-        AskedName() {
-            super(StandardConstants.SNI_HOST_NAME);
-        }
-
-        @Override
-        public boolean matches(SNIServerName asked) {
-            if (asked instanceof SNIHostName host) name = host.getAsciiName();
-            return true;
         }
     }
 

@@ -3,6 +3,7 @@ package io.quorate.transport.link;
 import io.quorate.spi.plugin.Settings;
 
 import java.time.Duration;
+import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * What may be set about this transport; see the README of the module.
@@ -16,7 +17,7 @@ import java.time.Duration;
  * @param queueMessages messages that may wait for one peer
  * @param incomingMax connections that may be open from outside
  */
-record LinkSettings(
+public record LinkSettings(
         Duration connectTimeout,
         Duration pingInterval,
         Duration idleTimeout,
@@ -26,7 +27,10 @@ record LinkSettings(
         int queueMessages,
         int incomingMax) {
 
-    static LinkSettings of(Settings settings) {
+    /**
+     * Reads them; an {@link IllegalArgumentException} names one that is unknown or out of range.
+     */
+    public static LinkSettings of(Settings settings) {
         Duration min = Duration.ofMillis(1);
         Duration max = Duration.ofMinutes(10);
         LinkSettings read =
@@ -41,5 +45,16 @@ record LinkSettings(
                         (int) settings.number("incoming-max", 1024, 1, 1 << 20));
         settings.refuseUnknown();
         return read;
+    }
+
+    /**
+     * The pause after so many failures in a row, from 1. It is exponential, with a random half, so
+     * that members that fell together do not come together.
+     */
+    public long pauseNanos(int failures) {
+        long min = backoffMin().toNanos();
+        long max = backoffMax().toNanos();
+        long pause = Math.min(max, min << Math.min(failures - 1, 20));
+        return pause / 2 + ThreadLocalRandom.current().nextLong(pause / 2 + 1);
     }
 }

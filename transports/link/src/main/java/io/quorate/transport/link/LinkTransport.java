@@ -1,7 +1,5 @@
 package io.quorate.transport.link;
 
-import static java.lang.System.Logger.Level.WARNING;
-
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.SnapshotBody;
@@ -10,20 +8,14 @@ import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportException;
 import io.quorate.spi.transport.TransportHandler;
 
-import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.StandardSocketOptions;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.LockSupport;
-import java.util.stream.IntStream;
 
 /**
  * Members over sockets. Each member connects to each other one, for what it has to send: one
@@ -32,7 +24,6 @@ import java.util.stream.IntStream;
  * time.
  */
 public final class LinkTransport implements Transport {
-    private static final System.Logger LOG = System.getLogger("io.quorate.transport.link");
 
     private final TransportEnv env;
     private final LinkSettings settings;
@@ -40,8 +31,7 @@ public final class LinkTransport implements Transport {
     private final TransportHandler handler;
     private final Deadlines deadlines = new Deadlines();
     private final Dialer dialer;
-    private final List<ServerSocket> servers;
-    private final List<Thread> acceptors;
+    private final Listeners listeners;
     private final Map<Long, PeerLink> links = new ConcurrentHashMap<>();
     private final Set<SnapshotSend> snapshots = ConcurrentHashMap.newKeySet();
     private final Set<Incoming> incoming = ConcurrentHashMap.newKeySet();
@@ -53,23 +43,14 @@ public final class LinkTransport implements Transport {
             LinkSettings settings,
             TransportHandler handler,
             Carrier carrier,
-            List<ServerSocket> servers) {
+            Listeners listeners) {
         this.env = env;
         this.carrier = carrier;
         this.settings = settings;
         this.gate = new Gate(handler);
         this.handler = gate;
-        this.servers = servers;
+        this.listeners = listeners;
         this.dialer = new Dialer(env, settings, deadlines, carrier);
-        this.acceptors = IntStream.range(0, servers.size()).mapToObj(this::acceptor).toList();
-    }
-
-    private Thread acceptor(int index) {
-        ServerSocket server = servers.get(index);
-        boolean secure = env.secure(index);
-        return Thread.ofVirtual()
-                .name("peer-accept-" + server.getLocalPort())
-                .unstarted(() -> accept(server, secure));
     }
 
     /**
@@ -89,47 +70,10 @@ public final class LinkTransport implements Transport {
     public static LinkTransport open(
             TransportEnv env, Settings given, TransportHandler handler, Carrier carrier) {
         LinkSettings settings = LinkSettings.of(given);
-        List<ServerSocket> servers = new ArrayList<>();
-        try {
-            for (InetSocketAddress address : env.listen()) {
-                servers.add(bind(address, env.reusePort()));
-            }
-        } catch (TransportException e) {
-            servers.forEach(LinkTransport::quietly);
-            throw e;
-        }
-        LinkTransport transport =
-                new LinkTransport(env, settings, handler, carrier, List.copyOf(servers));
-        transport.acceptors.forEach(Thread::start);
+        Listeners listeners = new Listeners(env, settings);
+        LinkTransport transport = new LinkTransport(env, settings, handler, carrier, listeners);
+        listeners.accept(transport::take);
         return transport;
-    }
-
-    private static ServerSocket bind(InetSocketAddress address, boolean reusePort) {
-        ServerSocket server = null;
-        try {
-            server = new ServerSocket();
-            server.setReuseAddress(true);
-            if (reusePort) server.setOption(StandardSocketOptions.SO_REUSEPORT, true);
-            server.bind(address, 1024);
-            return server;
-        } catch (IOException e) {
-            if (server != null) quietly(server);
-            throw new TransportException(
-                    "cannot listen for peers on " + address + ": " + e.getMessage(), e);
-        }
-    }
-
-    private void accept(ServerSocket server, boolean secure) {
-        while (!closed) {
-            try {
-                take(server.accept(), secure);
-            } catch (IOException e) {
-                if (closed) return;
-                // Most likely too many open files; those in use may end meanwhile.
-                LOG.log(WARNING, "cannot accept a peer connection: " + e.getMessage());
-                LockSupport.parkNanos(settings.backoffMin().toNanos());
-            }
-        }
     }
 
     /**
@@ -221,42 +165,18 @@ public final class LinkTransport implements Transport {
 
     @Override
     public List<InetSocketAddress> addresses() {
-        return servers.stream()
-                .map(server -> (InetSocketAddress) server.getLocalSocketAddress())
-                .toList();
+        return listeners.addresses();
     }
 
     @Override
     public void close() {
         closed = true;
-        servers.forEach(LinkTransport::quietly);
-        // An address is free once nobody waits in accept() any more.
-        acceptors.forEach(LinkTransport::join);
+        listeners.close();
         links.keySet().forEach(this::remove);
         snapshots.forEach(SnapshotSend::cancel);
         incoming.forEach(Incoming::close);
         deadlines.close();
         gate.close();
         carrier.close();
-    }
-
-    private static void join(Thread thread) {
-        boolean interrupted = false;
-        while (thread.isAlive()) {
-            try {
-                thread.join();
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) Thread.currentThread().interrupt();
-    }
-
-    private static void quietly(ServerSocket server) {
-        try {
-            server.close();
-        } catch (IOException e) {
-            // A socket that does not even close has nothing left to lose.
-        }
     }
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * The messages that wait for one peer, bounded in number and bytes. Many threads offer, one takes.
  * The lock is held for a few instructions only.
  */
-final class MessageQueue {
+public final class MessageQueue {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition offered = lock.newCondition();
     private final Deque<byte[]> messages = new ArrayDeque<>();
@@ -21,13 +21,13 @@ final class MessageQueue {
     private boolean open = true;
     private boolean ended;
 
-    MessageQueue(long bytesMax, int countMax) {
+    public MessageQueue(long bytesMax, int countMax) {
         this.bytesMax = bytesMax;
         this.countMax = countMax;
     }
 
     /** False when the message was not taken: the queue is full or shut. */
-    boolean offer(byte[] message) {
+    public boolean offer(byte[] message) {
         lock.lock();
         try {
             boolean full =
@@ -48,7 +48,7 @@ final class MessageQueue {
      *
      * @return false when the queue has ended
      */
-    boolean take(List<byte[]> target, long nanos) throws InterruptedException {
+    public boolean take(List<byte[]> target, long nanos) throws InterruptedException {
         lock.lock();
         try {
             long left = nanos;
@@ -63,7 +63,7 @@ final class MessageQueue {
     }
 
     /** Takes no more until {@link #reopen}; returns how many messages were thrown away. */
-    int shut() {
+    public int shut() {
         lock.lock();
         try {
             open = false;
@@ -76,7 +76,7 @@ final class MessageQueue {
         }
     }
 
-    void reopen() {
+    public void reopen() {
         lock.lock();
         try {
             open = !ended;
@@ -86,7 +86,7 @@ final class MessageQueue {
     }
 
     /** Shuts for good and wakes the threads that wait. */
-    void end() {
+    public void end() {
         lock.lock();
         try {
             open = false;

@@ -14,7 +14,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.concurrent.ThreadLocalRandom;
 
 import javax.net.ssl.SSLException;
 
@@ -105,7 +104,7 @@ final class PeerLink {
                 if (ended) return;
                 env.metrics().sendFailed(peer.memberId(), queue.shut());
                 handler.unreachable(peer.memberId());
-                queue.pause(pauseNanos(failures));
+                queue.pause(settings.pauseNanos(failures));
             }
         } catch (InterruptedException e) {
             throw new AssertionError("nobody interrupts this thread", e);
@@ -200,14 +199,6 @@ final class PeerLink {
         } catch (IOException e) {
             // The writer finds the connection closed and says so.
         }
-    }
-
-    /** Exponential, with a random half, so that members that fell together do not come together. */
-    private long pauseNanos(int failures) {
-        long min = settings.backoffMin().toNanos();
-        long max = settings.backoffMax().toNanos();
-        long pause = Math.min(max, min << Math.min(failures - 1, 20));
-        return pause / 2 + ThreadLocalRandom.current().nextLong(pause / 2 + 1);
     }
 
     private static byte[] nanos(long nanos) {

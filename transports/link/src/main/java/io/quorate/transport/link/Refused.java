@@ -6,17 +6,17 @@ import java.io.DataInputStream;
 import java.io.IOException;
 
 /** A handshake that ended with a no, from either side. */
-final class Refused extends IOException {
+public final class Refused extends IOException {
     private static final long serialVersionUID = 1;
 
     private final Refusal reason;
 
-    Refused(Refusal reason, String explanation) {
+    public Refused(Refusal reason, String explanation) {
         super(explanation);
         this.reason = reason;
     }
 
-    Refusal reason() {
+    public Refusal reason() {
         return reason;
     }
 

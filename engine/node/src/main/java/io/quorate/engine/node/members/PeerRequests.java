@@ -40,7 +40,7 @@ public final class PeerRequests {
 
         private final String text;
 
-        private Refused(int status, String text) {
+        Refused(int status, String text) {
             super("the member answered " + status + ": " + text);
             this.text = text;
         }
@@ -62,6 +62,12 @@ public final class PeerRequests {
         } finally {
             connection.disconnect();
         }
+    }
+
+    /** As {@link #get(String, Map)}, with JSON in the body and for a short answer. */
+    public byte[] get(String address, String json, Map<String, String> headers) throws IOException {
+        return GetWithBody.ask(
+                URI.create(address), json, headers, (int) timeout.toMillis(), secure);
     }
 
     /**

@@ -43,8 +43,9 @@ public final class AskedHashes implements PeerHashes {
         List<PeerHash> answers = new ArrayList<>();
         for (Member member : others()) {
             try {
-                String page = "/members/hashkv?revision=" + revision;
-                answers.add(new Answered(member.id(), ask(member, page, AskedHashes::hash)));
+                String json = "{\"revision\":" + revision + "}";
+                KvHash hash = ask(member, "/members/hashkv", json, text -> hash(text, revision));
+                answers.add(new Answered(member.id(), hash));
             } catch (IOException e) {
                 answers.add(new Unanswered(member.id(), e.getMessage()));
             }
@@ -58,7 +59,7 @@ public final class AskedHashes implements PeerHashes {
         for (Member member : others()) {
             try {
                 String page = "/members/hashv2?index=" + index;
-                answers.put(member.id(), ask(member, page, AskedHashes::treeHash));
+                answers.put(member.id(), ask(member, page, "", AskedHashes::treeHash));
             } catch (IOException e) {
                 // It is compared another time.
             }
@@ -75,15 +76,22 @@ public final class AskedHashes implements PeerHashes {
         T read(String text) throws IOException;
     }
 
-    private <T> T ask(Member member, String page, Reader<T> reader) throws IOException {
+    /** Asks with this JSON as the body, or without one if it is empty. */
+    private <T> T ask(Member member, String page, String json, Reader<T> reader)
+            throws IOException {
         Map<String, String> header =
                 Map.of("X-Etcd-Cluster-ID", Long.toHexString(identity.clusterId()));
         String last = "it has no peer URL";
         for (String url : member.peerUrls()) {
             try {
-                byte[] answer = requests.get(url + page, header);
+                byte[] answer =
+                        json.isEmpty()
+                                ? requests.get(url + page, header)
+                                : requests.get(url + page, json, header);
                 return reader.read(new String(answer, StandardCharsets.UTF_8));
             } catch (PeerRequests.Refused e) {
+                // A member of etcd has no page for the hash of its tree, which is no fault.
+                if (e.text().equals("404 page not found")) throw e;
                 last = e.text();
             } catch (IOException e) {
                 last = String.valueOf(e.getMessage());
@@ -123,11 +131,11 @@ public final class AskedHashes implements PeerHashes {
         return new TreeHash(index, hash);
     }
 
-    /** Numbers that are 0 may be left out. */
-    static KvHash hash(String text) throws IOException {
+    /** Numbers that are 0 may be left out, and etcd 3.5 does not repeat the revision asked for. */
+    static KvHash hash(String text, long asked) throws IOException {
         long hash = 0;
         long compactRevision = 0;
-        long hashRevision = 0;
+        long hashRevision = asked;
         long revision = 0;
         JsonReader json = new JsonReader(text);
         try {
@@ -144,7 +152,7 @@ public final class AskedHashes implements PeerHashes {
         } catch (IllegalArgumentException e) {
             throw new IOException("not a hash: " + text, e);
         }
-        if (hashRevision == 0) {
+        if (revision == 0) {
             throw new IOException("not a hash: " + text);
         }
         return new KvHash((int) hash, compactRevision, hashRevision, revision);

@@ -88,6 +88,14 @@ public abstract class TransportContract {
         return true;
     }
 
+    /**
+     * Whether damage that TCP lets through is noticed without TLS. A transport that speaks a given
+     * protocol without checksums cannot, and must tell its operators so.
+     */
+    protected boolean hasChecksums() {
+        return true;
+    }
+
     @AfterEach
     final void closeAll() throws Exception {
         for (AutoCloseable closeable : open.reversed()) closeable.close();
@@ -230,7 +238,7 @@ public abstract class TransportContract {
 
     @Test
     void damagedBytesAreNeverDelivered() throws Exception {
-        assumeTrue(overTcp());
+        assumeTrue(overTcp() && hasChecksums());
         TestPeer a = peer(1);
         TestPeer b = peer(2);
         FaultyLink link = link(b);

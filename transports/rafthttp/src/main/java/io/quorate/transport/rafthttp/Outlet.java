@@ -1,0 +1,75 @@
+package io.quorate.transport.rafthttp;
+
+import static java.net.HttpURLConnection.HTTP_OK;
+
+import io.quorate.transport.link.MessageQueue;
+
+import java.io.BufferedOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A stream that a peer has asked for, with the messages that wait for it. */
+final class Outlet {
+    private final Local local;
+    private final long to;
+    private final Lane lane;
+    private final Connection connection;
+    private final MessageQueue queue;
+
+    Outlet(Local local, long to, Lane lane, Connection connection) {
+        this.local = local;
+        this.to = to;
+        this.lane = lane;
+        this.connection = connection;
+        this.queue = local.newQueue();
+    }
+
+    /** False when the message is dropped. Any thread. */
+    boolean offer(byte[] message) {
+        return queue.offer(message);
+    }
+
+    /** Answers the request, on the calling thread, until the connection breaks or is ended. */
+    void write() throws IOException {
+        // The peer says nothing more; a read notices at once when it goes, a write only later.
+        connection.readPatiently();
+        Thread.ofVirtual()
+                .name("peer-end-of-" + Long.toHexString(to))
+                .start(() -> {
+                    connection.awaitEnd();
+                    end();
+                });
+        var chunks = new Chunks(Greeting.answer(local, HTTP_OK), connection.out());
+        var out = new DataOutputStream(new BufferedOutputStream(chunks, Connection.BUFFER_BYTES));
+        out.flush();
+        List<byte[]> batch = new ArrayList<>();
+        try {
+            while (queue.take(batch, local.settings().pingInterval().toNanos())) {
+                write(out, batch);
+                batch.clear();
+            }
+        } catch (InterruptedException e) {
+            throw new AssertionError("nobody interrupts this thread", e);
+        }
+    }
+
+    private void write(DataOutputStream out, List<byte[]> batch) throws IOException {
+        if (batch.isEmpty()) lane.keepAlive(out);
+        long bytes = 0;
+        for (byte[] message : batch) {
+            lane.write(out, message);
+            bytes += message.length;
+        }
+        out.flush();
+        local.metrics().sent(to, bytes);
+    }
+
+    /** Drops what waits, and cuts the connection. Any thread. */
+    void end() {
+        local.metrics().sendFailed(to, queue.shut());
+        queue.end();
+        connection.close();
+    }
+}

@@ -1,0 +1,39 @@
+package io.quorate.transport.rafthttp;
+
+import io.quorate.spi.transport.Transport;
+import io.quorate.spi.transport.TransportEnv;
+import io.quorate.spi.transport.TransportHandler;
+import io.quorate.spi.transport.TransportProvider;
+
+/** The transport {@code rafthttp}. */
+public final class RaftHttpTransportProvider implements TransportProvider {
+    @Override
+    public String name() {
+        return "rafthttp";
+    }
+
+    @Override
+    public int spiMajor() {
+        return SPI_MAJOR;
+    }
+
+    @Override
+    public int spiMinor() {
+        return SPI_MINOR;
+    }
+
+    @Override
+    public String description() {
+        return "etcd's own peer protocol, for clusters with its members";
+    }
+
+    @Override
+    public boolean reachesEtcd() {
+        return true;
+    }
+
+    @Override
+    public Transport open(TransportEnv env, TransportHandler handler) {
+        return new RaftHttpTransport(env, handler);
+    }
+}

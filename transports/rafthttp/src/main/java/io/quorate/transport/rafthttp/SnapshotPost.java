@@ -1,0 +1,133 @@
+package io.quorate.transport.rafthttp;
+
+import static java.net.HttpURLConnection.HTTP_NO_CONTENT;
+
+import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.SnapshotBody;
+import io.quorate.spi.transport.TransportException;
+
+import java.io.BufferedOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.URI;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * One snapshot on its way to a peer (PE-06), on a connection of its own. That is made when the
+ * first bytes are there, for etcd gives up a sender that is silent for five seconds.
+ *
+ * <p>The receiver says nothing until it has all on its disk, so no time-out fits. A snapshot is
+ * cancelled instead when the peer stops answering probes.
+ */
+final class SnapshotPost extends OutputStream {
+    static final String PATH = "/raft/snapshot";
+
+    private final Local local;
+    private final Peer peer;
+    private final byte[] header;
+    private final Redialer dialer;
+
+    /** What the answer means: why the snapshot was not taken, or empty. */
+    private final CompletableFuture<Optional<IOException>> answer = new CompletableFuture<>();
+
+    // Null before the first bytes.
+    private Chunks chunks;
+
+    SnapshotPost(Local local, Peer peer, byte[] header) {
+        this.local = local;
+        this.peer = peer;
+        this.header = header;
+        this.dialer = new Redialer(local);
+    }
+
+    /**
+     * Sends the body and closes it, on the calling thread.
+     *
+     * @throws TransportException unless the peer has taken it
+     */
+    void send(SnapshotBody body) {
+        try (body) {
+            var buffer = new BufferedOutputStream(this, Connection.BUFFER_BYTES);
+            body.writeTo(buffer);
+            buffer.flush();
+            chunks().finish();
+            if (answer.join().isPresent()) throw answer.join().get();
+        } catch (IOException | RuntimeException e) {
+            // The refusal of the receiver says more than the broken pipe that follows it.
+            Optional<IOException> told = answer.getNow(Optional.empty());
+            Exception why = told.isPresent() ? told.get() : e;
+            local.metrics().sendFailed(peer.memberId(), 1);
+            throw new TransportException(
+                    "a snapshot did not reach peer %x: %s"
+                            .formatted(peer.memberId(), why.getMessage()),
+                    why);
+        } finally {
+            dialer.end();
+        }
+    }
+
+    /** Makes {@link #send} fail. Any thread. */
+    void cancel() {
+        fail(new IOException("the peer does not answer, or was removed"));
+    }
+
+    private void fail(IOException why) {
+        answer.complete(Optional.of(why));
+        dialer.end();
+    }
+
+    @Override
+    public void write(int b) throws IOException {
+        write(new byte[] {(byte) b});
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+        chunks().write(bytes, offset, length);
+        chunks().flush();
+        local.metrics().sent(peer.memberId(), length);
+    }
+
+    private Chunks chunks() throws IOException {
+        for (Iterator<URI> urls = peer.urls().iterator(); chunks == null; ) {
+            URI url = urls.next();
+            Connection connection;
+            try {
+                connection = dialer.dial(url);
+            } catch (IOException e) {
+                if (urls.hasNext()) continue;
+                throw e;
+            }
+            begin(connection, url);
+        }
+        return chunks;
+    }
+
+    private void begin(Connection connection, URI url) throws IOException {
+        connection.readPatiently();
+        connection.writePatiently();
+        Thread.ofVirtual()
+                .name("snapshot-answer-of-" + Long.toHexString(peer.memberId()))
+                .start(() -> readAnswer(connection));
+        Head request = Greeting.request(local, "POST", PATH, peer.memberId(), url);
+        chunks =
+                new Chunks(
+                        request.with("Content-Type", "application/octet-stream"), connection.out());
+        Raftpb.write(new DataOutputStream(chunks), header);
+    }
+
+    private void readAnswer(Connection connection) {
+        try {
+            Head head = Head.read(connection.in());
+            if (head.status() != HTTP_NO_CONTENT) {
+                throw Greeting.unexpected(head, connection.body(head).text());
+            }
+            answer.complete(Optional.empty());
+        } catch (IOException e) {
+            fail(e);
+        }
+    }
+}

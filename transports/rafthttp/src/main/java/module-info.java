@@ -1,0 +1,9 @@
+/** Peers over etcd's own peer protocol, so that members of both can be in one cluster. */
+module io.quorate.transport.rafthttp {
+    requires com.google.protobuf;
+    requires io.quorate.spi.transport;
+    requires io.quorate.transport.link;
+
+    provides io.quorate.spi.transport.TransportProvider with
+            io.quorate.transport.rafthttp.RaftHttpTransportProvider;
+}
