@@ -269,11 +269,13 @@ final class LeaseKeeper implements AutoCloseable {
                                         .asRuntimeException()));
                 return;
             }
-            renew();
             synchronized (this) {
+                // Before the renewal, whose answer replaces this timer.
+                timer.ifPresent(t -> t.cancel(false));
                 // Half of what is left: asks again before the end, and not too often.
                 timer = schedule(Math.max(left / 2, TimeUnit.MILLISECONDS.toNanos(200)));
             }
+            renew();
         }
 
         void end(Optional<StatusRuntimeException> failure) {

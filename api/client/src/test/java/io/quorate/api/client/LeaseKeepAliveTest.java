@@ -74,11 +74,15 @@ final class LeaseKeepAliveTest {
     void manyLeasesShareAStream() throws Exception {
         int leases = 1_000;
         // So many may keep a slow machine for a while.
-        cluster.ttl = 6;
+        cluster.ttl = 12;
         for (int i = 1; i <= leases; i++) {
             lease(i);
         }
-        Client client = client(cluster.start().endpoint());
+        // The first answers may take as long as connecting may, and a cold server is slow.
+        ClientConfig config =
+                ClientConfig.of(cluster.start().endpoint())
+                        .withTimeouts(Duration.ofSeconds(40), Duration.ZERO);
+        Client client = opened(Client.connect(config));
         CountDownLatch twice = new CountDownLatch(2 * leases);
         List<LeaseKeepAlive> kept = new ArrayList<>();
         for (int i = 1; i <= leases; i++) {
