@@ -51,6 +51,10 @@ final class AllRun {
                             "neighbour",
                             "neighbour --clients 100 --connections 10"
                                     + " --warm-up 8 --duration 2 --rounds 1"),
+                    part("steady-1", "steady --members 1 --rate 5000 --warm-up 10 --duration 15"),
+                    part("steady-3", "steady --warm-up 10 --duration 15"),
+                    part("restart", "restart --warm-up 10 --duration 60"),
+                    part("idle", "idle --warm-up 10 --duration 30"),
                     part("start", "start --rounds 5 --idle 3"),
                     part("memory", "memory --keys 1000000 --rounds 1 --idle 5"),
                     part("failover", "failover --kills 5 --warm-up 5 --rounds 1"),
@@ -69,7 +73,7 @@ final class AllRun {
                                     + " --rate 5000 --warm-up 8 --duration 5 --rounds 1"));
 
     /** What {@link #PARTS} take, with some room. */
-    static final Duration USUAL_TIME = Duration.ofMinutes(47);
+    static final Duration USUAL_TIME = Duration.ofMinutes(56);
 
     private static final List<String> SCALED = List.of("--warm-up", "--duration", "--idle");
     private static final int KEYS_LEAST = 10_000;

@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** Draws results: bars of ratios, and curves of latencies over the share of calls. */
 final class Charts {
@@ -80,6 +81,15 @@ final class Charts {
         }
         curves.forEach((title, some) ->
                 charts.put("curve-" + title.replaceAll("\\W+", "-") + ".svg", curves(title, some)));
+        all.stream()
+                .flatMap(results -> results.courses().stream())
+                .collect(
+                        Collectors.groupingBy(
+                                Results.Course::setup, TreeMap::new, Collectors.toList()))
+                .forEach((setup, some) -> {
+                    String name = setup.replace(",", "").replaceAll("\\W+", "-");
+                    charts.put("course-" + name + ".svg", courses(setup, some));
+                });
         return charts;
     }
 
@@ -156,10 +166,7 @@ final class Charts {
         Svg svg = new Svg(WIDTH, bottom + 60, "Latency of " + title);
         svg.text("small", 20, 50, "start", "share of calls that took no longer; lower is better");
         Axis up = new Axis(bottom, HEAD, low, high);
-        for (double tick = low; tick <= high * 1.01; tick *= 10) {
-            svg.line("grid", 80, up.at(tick), 640, up.at(tick));
-            svg.text("small", 72, up.at(tick) + 4, "end", time(tick));
-        }
+        latencyGrid(svg, up);
         double[] shares = {0, 0.5, 0.9, 0.99, 0.999, 0.9999, 1};
         String[] names = {"0", "50 %", "90 %", "99 %", "99.9 %", "99.99 %", "all"};
         for (int i = 0; i < shares.length; i++) {
@@ -177,11 +184,52 @@ final class Charts {
                             .mapToDouble(point -> up.at(Math.max(1, point.micros())))
                             .toArray();
             svg.path(style, dashes, xs, ys);
-            svg.path(style, dashes, new double[] {655, 690}, new double[] {legend, legend});
-            svg.text("small", 698, legend + 4, "start", curve.server() + ", " + curve.setup());
+            legend(svg, style, dashes, legend, curve.server() + ", " + curve.setup());
             legend += 20;
         }
         return svg.toString();
+    }
+
+    private static String courses(String setup, List<Results.Course> courses) {
+        int last =
+                courses.stream()
+                        .flatMap(course -> course.moments().stream())
+                        .mapToInt(Results.Moment::second)
+                        .reduce(1, Math::max);
+        int bottom = 320;
+        Svg svg = new Svg(WIDTH, bottom + 40, "Latency of puts: " + setup);
+        svg.text("small", 20, 50, "start", "by the second since the start; lower is better");
+        Axis up = new Axis(bottom, HEAD, 100, 1e7);
+        latencyGrid(svg, up);
+        double secondWidth = 560.0 / last;
+        for (int second = 0; second <= last; second += 5 * (1 + last / 60)) {
+            svg.text("small", 80 + second * secondWidth, bottom + 20, "middle", second + " s");
+        }
+        for (int i = 0; i < courses.size(); i++) {
+            List<Results.Moment> moments = courses.get(i).moments();
+            double[] xs =
+                    moments.stream().mapToDouble(at -> 80 + at.second() * secondWidth).toArray();
+            double[] p50 = moments.stream().mapToDouble(at -> up.at(at.p50Micros())).toArray();
+            double[] p99 = moments.stream().mapToDouble(at -> up.at(at.p99Micros())).toArray();
+            String style = i == 0 ? "first" : "second";
+            svg.path(style, "", xs, p50);
+            svg.path(style, "2 3", xs, p99);
+            legend(svg, style, "", HEAD + 10 + 40 * i, courses.get(i).server() + ", p50");
+            legend(svg, style, "2 3", HEAD + 30 + 40 * i, courses.get(i).server() + ", p99");
+        }
+        return svg.toString();
+    }
+
+    private static void latencyGrid(Svg svg, Axis up) {
+        for (double tick = up.low(); tick <= up.high() * 1.01; tick *= 10) {
+            svg.line("grid", 80, up.at(tick), 640, up.at(tick));
+            svg.text("small", 72, up.at(tick) + 4, "end", time(tick));
+        }
+    }
+
+    private static void legend(Svg svg, String style, String dashes, int y, String text) {
+        svg.path(style, dashes, new double[] {655, 690}, new double[] {y, y});
+        svg.text("small", 698, y + 4, "start", text);
     }
 
     /** Each nine of the share has the same room; all comes last. */

@@ -29,6 +29,13 @@ final class Histogram {
         return total;
     }
 
+    /** How many durations lie in buckets above that of this one. */
+    long countAbove(long nanos) {
+        long above = 0;
+        for (int i = index(nanos) + 1; i < counts.length; i++) above += counts[i];
+        return above;
+    }
+
     long max() {
         return max;
     }

@@ -13,8 +13,8 @@ public final class Main {
             """
             usage: run load       --server NAME=FILE [--server NAME=FILE] [options]
                    run json | watch | proxy | keepalive | v2 | neighbour | snapshot | fsyncs | start
-                       | memory | failover | catch-up | compaction | defragmentation | disk-stall,
-                       with the same
+                       | memory | failover | catch-up | compaction | defragmentation | disk-stall
+                       | steady | restart | idle, with the same
                    run state | log --backend NAME [options]
                    run member      --server NAME=FILE [options]
                    run all         --etcd FILE [options]
@@ -40,7 +40,13 @@ public final class Main {
               --total N           measure N calls instead of a duration
               --rounds N          how often each server is started and measured (3)
               Of lists, with commas between, every combination is measured.
-            json does so with --workloads (put,range) by gRPC, then as JSON over HTTP/1.1 with a
+            steady puts, reads as often and watches 100 ranges, from a cluster's start on
+              --rate LIST         puts a second, with a new cluster for each (100,500,2000)
+              --members N         (3)
+              --warm-up SECONDS   since the start; drawn, but not counted (10)
+            restart does so at --rate (500) while one member after the other is restarted
+            idle measures CPU and memory of --members (3) that nobody calls
+            json does as load does with --workloads (put,range) by gRPC, then as JSON over HTTP/1.1 with a
               connection for each client
               --clients LIST      (100)
             watch puts one key and waits until every watcher has the event, again and again

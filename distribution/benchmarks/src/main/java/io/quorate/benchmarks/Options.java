@@ -15,6 +15,9 @@ final class Options {
     /** The commands that measure server processes, with the defaults in which they differ. */
     enum Mode {
         LOAD(3, 10_000, 64, 5, 10),
+        STEADY(1, 10_000, 1, 10, 20),
+        RESTART(1, 10_000, 1, 10, 60),
+        IDLE(1, 0, 1, 10, 30),
         JSON(3, 10_000, 100, 5, 10),
         WATCH(3, 10_000, 64, 5, 10),
         PROXY(3, 100, 64, 5, 10),
@@ -43,6 +46,22 @@ final class Options {
             this.clients = clients;
             this.warmUpSeconds = warmUpSeconds;
             this.seconds = seconds;
+        }
+
+        private int members() {
+            return switch (this) {
+                case STEADY, RESTART, IDLE, FAILOVER -> 3;
+                default -> 1;
+            };
+        }
+
+        /** Calls a second; 0 is a closed loop. */
+        private List<Integer> rates() {
+            return switch (this) {
+                case STEADY -> List.of(100, 500, 2_000);
+                case RESTART -> List.of(500);
+                default -> List.of(0);
+            };
         }
 
         private String workloads() {
@@ -128,12 +147,15 @@ final class Options {
         if (servers.size() == 2 && servers.get(0).name().equals(servers.get(1).name())) {
             throw new IllegalArgumentException("both servers are named " + servers.get(0).name());
         }
-        members = number("--members", mode == Mode.FAILOVER ? 3 : 1);
-        int fewest = mode == Mode.FAILOVER ? 3 : 1;
+        members = number("--members", mode.members());
+        int fewest = mode == Mode.FAILOVER || mode == Mode.RESTART ? 3 : 1;
         if (members < fewest) {
             throw new IllegalArgumentException(mode.command() + " needs 3 members or more");
         }
         target = target(last("--target").orElse("all"));
+        if (mode == Mode.RESTART && target != Target.ALL) {
+            throw new IllegalArgumentException("restart calls all members; leave --target out");
+        }
         workloads = workloads(last("--workloads").orElse(mode.workloads()));
         watchers = numbers("--watchers", "1000");
         leases = number("--leases", 1_000);
@@ -182,7 +204,7 @@ final class Options {
     }
 
     private List<Integer> rates() {
-        return last("--rate").isEmpty() ? List.of(0) : numbers("--rate", "");
+        return last("--rate").isEmpty() ? mode.rates() : numbers("--rate", "");
     }
 
     /** Reads the command line; an {@link IllegalArgumentException} names what is wrong with it. */
@@ -327,9 +349,10 @@ final class Options {
                 + switch (mode) {
                     case LOAD -> setups.size() * workloads.size() * window + fill;
                     case JSON -> setups.size() * workloads.size() * 2 * window + fill;
-                    case FSYNCS -> setups.size() * window;
+                    case FSYNCS, STEADY -> setups.size() * window;
                     case WATCH, PROXY -> watchers.size() * window;
-                    case KEEPALIVE -> window;
+                    case KEEPALIVE, IDLE -> window;
+                    case RESTART -> window + 4.0 * members;
                     case V2 -> setups.size() * V2Load.Kind.values().length * window + 10 * fill;
                     case NEIGHBOUR -> warmUp.toSeconds() + 10 * duration.toSeconds();
                     case SNAPSHOT -> window + fill;

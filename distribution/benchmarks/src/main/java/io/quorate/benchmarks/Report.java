@@ -5,6 +5,7 @@ import io.quorate.api.text.JsonWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -25,6 +26,8 @@ final class Report {
         P999("p99.9 us", false),
         MAX("max us", false),
         CPU("server CPU us/call", false),
+        CPU_SHARE("CPU ms/s", false),
+        SLOW_CALLS("calls over 100 ms", false),
         REFUSED("refused calls/s", false),
         WATCHES("watches at the member", false),
         RSS("RSS MiB", false),
@@ -77,6 +80,7 @@ final class Report {
     private final List<String> servers;
     private final Map<Row, Map<String, List<Double>>> rows = new LinkedHashMap<>();
     private final Map<Curve, Histogram> curves = new LinkedHashMap<>();
+    private final List<Results.Course> courses = new ArrayList<>();
 
     Report(List<String> servers) {
         this.servers = servers;
@@ -95,12 +99,23 @@ final class Report {
 
     /** Adds the quantiles of one round, and all of it to the curve of all rounds. */
     void addLatencies(String server, String title, String setup, Histogram latencies) {
+        addQuantiles(server, title, setup, latencies);
+        curves.computeIfAbsent(new Curve(title, setup, server), curve -> new Histogram())
+                .add(latencies);
+    }
+
+    void addQuantiles(String server, String title, String setup, Histogram latencies) {
         add(server, title, setup, Metric.P50, latencies.quantile(0.5) / 1e3);
         add(server, title, setup, Metric.P99, latencies.quantile(0.99) / 1e3);
         add(server, title, setup, Metric.P999, latencies.quantile(0.999) / 1e3);
         add(server, title, setup, Metric.MAX, latencies.max() / 1e3);
-        curves.computeIfAbsent(new Curve(title, setup, server), curve -> new Histogram())
-                .add(latencies);
+    }
+
+    /** Keeps the latencies of puts over time, in the place of those of an earlier round. */
+    void addCourse(String server, String setup, List<Results.Moment> moments) {
+        courses.removeIf(course -> course.server().equals(server) && course.setup().equals(setup));
+        courses.add(new Results.Course(setup, server, moments));
+        courses.sort(Comparator.comparing(course -> servers.indexOf(course.server())));
     }
 
     /** Medians with the smallest and the largest value, one row per metric. */
@@ -142,6 +157,10 @@ final class Report {
         List<String> lines = new ArrayList<>();
         rows.forEach((row, values) -> lines.add(json(row, values)));
         out.append("  \"rows\": [\n").append(String.join(",\n", lines)).append("\n  ],\n");
+        if (!courses.isEmpty()) {
+            String all = String.join(",\n", courses.stream().map(Report::json).toList());
+            out.append("  \"courses\": [\n").append(all).append("\n  ],\n");
+        }
         lines.clear();
         curves.forEach((curve, latencies) -> lines.add(json(curve, latencies)));
         out.append("  \"curves\": [");
@@ -189,6 +208,23 @@ final class Report {
                 JsonWriter.quote(curve.setup),
                 JsonWriter.quote(curve.server),
                 String.join(", ", points));
+    }
+
+    private static String json(Results.Course course) {
+        List<String> moments =
+                course.moments().stream()
+                        .map(at ->
+                                numbers(
+                                        List.of(
+                                                (double) at.second(),
+                                                at.p50Micros(),
+                                                at.p99Micros())))
+                        .toList();
+        return String.format(
+                "    {\"setup\": %s, \"server\": %s, \"second_p50_p99_us\": [%s]}",
+                JsonWriter.quote(course.setup()),
+                JsonWriter.quote(course.server()),
+                String.join(", ", moments));
     }
 
     /** Round by round; empty with one server, or when one of them divides by nothing. */

@@ -23,6 +23,7 @@ record Results(
         Map<String, String> about,
         List<Row> rows,
         List<Curve> curves,
+        List<Course> courses,
         Map<String, Double> figures) {
     /**
      * What was measured in all rounds.
@@ -50,6 +51,12 @@ record Results(
 
     record Curve(String title, String setup, String server, List<Point> points) {}
 
+    /** The latencies of the puts that were due in one second since the start. */
+    record Moment(int second, double p50Micros, double p99Micros) {}
+
+    /** Latencies over time. */
+    record Course(String setup, String server, List<Moment> moments) {}
+
     /** All results of a folder, by name. */
     static List<Results> in(Path folder) throws IOException {
         try (Stream<Path> files = Files.list(folder)) {
@@ -75,7 +82,7 @@ record Results(
         if (!file.containsKey("rows")) {
             Map<String, Double> figures = new LinkedHashMap<>();
             file.forEach((figure, value) -> figures.put(figure, (Double) value));
-            return new Results(name, Map.of(), List.of(), List.of(), figures);
+            return new Results(name, Map.of(), List.of(), List.of(), List.of(), figures);
         }
         Map<String, String> about = new LinkedHashMap<>();
         file.forEach((key, value) -> {
@@ -83,7 +90,11 @@ record Results(
         });
         List<Row> rows = list(file.get("rows")).stream().map(Results::row).toList();
         List<Curve> curves = list(file.get("curves")).stream().map(Results::curve).toList();
-        return new Results(name, about, rows, curves, Map.of());
+        List<Course> courses =
+                list(file.getOrDefault("courses", List.of())).stream()
+                        .map(Results::course)
+                        .toList();
+        return new Results(name, about, rows, curves, courses, Map.of());
     }
 
     private static Row row(Object json) {
@@ -110,6 +121,16 @@ record Results(
                 (String) curve.get("setup"),
                 (String) curve.get("server"),
                 points);
+    }
+
+    private static Course course(Object json) {
+        Map<String, Object> course = object(json);
+        List<Moment> moments =
+                list(course.get("second_p50_p99_us")).stream()
+                        .map(Results::numbers)
+                        .map(at -> new Moment(at.get(0).intValue(), at.get(1), at.get(2)))
+                        .toList();
+        return new Course((String) course.get("setup"), (String) course.get("server"), moments);
     }
 
     private static List<Double> numbers(Object json) {

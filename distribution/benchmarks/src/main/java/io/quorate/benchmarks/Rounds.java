@@ -44,6 +44,9 @@ final class Rounds {
     static Round of(Options.Mode mode) {
         return switch (mode) {
             case LOAD, JSON -> LoadRun::measure;
+            case STEADY -> SteadyRun::fromTheStart;
+            case RESTART -> SteadyRun::rollingRestart;
+            case IDLE -> SteadyRun::idle;
             case FSYNCS -> LoadRun::fsyncs;
             case WATCH -> LoadRun::watch;
             case PROXY -> ProxyRun::measure;

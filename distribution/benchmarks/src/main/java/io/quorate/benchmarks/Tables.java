@@ -34,9 +34,22 @@ final class Tables {
                     Report.Metric.CPU,
                     Report.Metric.LOG_SYNCS);
 
+    /** Columns of {@code steady}, where the rate is given. */
+    private static final List<Report.Metric> STEADY_COLUMNS =
+            List.of(
+                    Report.Metric.P50,
+                    Report.Metric.P99,
+                    Report.Metric.P999,
+                    Report.Metric.CPU,
+                    Report.Metric.RSS);
+
     /** Where a ratio stands beside, so that lines stay short. */
     private static final Set<Report.Metric> WITH_RATIO =
-            Set.of(Report.Metric.PER_SECOND, Report.Metric.P50, Report.Metric.P99);
+            Set.of(
+                    Report.Metric.PER_SECOND,
+                    Report.Metric.P50,
+                    Report.Metric.P99,
+                    Report.Metric.P999);
 
     private static final Set<String> WIDE = Set.of("load", "json", "watch", "keepalive", "fsyncs");
 
@@ -93,7 +106,9 @@ final class Tables {
                                 .flatMap(row -> row.values().keySet().stream())
                                 .collect(Collectors.toCollection(LinkedHashSet::new)));
         String command = files.getFirst().about().getOrDefault("command", "load").split(" ")[0];
-        String table = WIDE.contains(command) ? wide(rows, servers) : narrow(rows, servers);
+        if (command.equals("steady")) return about(files) + wide(rows, servers, STEADY_COLUMNS);
+        String table =
+                WIDE.contains(command) ? wide(rows, servers, COLUMNS) : narrow(rows, servers);
         return about(files) + table;
     }
 
@@ -106,16 +121,17 @@ final class Tables {
     }
 
     /** A line for each work, grouped by its title, with the usual metrics beside each other. */
-    private static String wide(List<Results.Row> rows, List<String> servers) {
+    private static String wide(
+            List<Results.Row> rows, List<String> servers, List<Report.Metric> wanted) {
         Map<String, Map<String, List<Results.Row>>> works = new LinkedHashMap<>();
         for (Results.Row row : rows) {
-            if (Report.Metric.of(row.metric()).filter(COLUMNS::contains).isEmpty()) continue;
+            if (Report.Metric.of(row.metric()).filter(wanted::contains).isEmpty()) continue;
             works.computeIfAbsent(row.title(), title -> new LinkedHashMap<>())
                     .computeIfAbsent(row.setup(), setup -> new ArrayList<>())
                     .add(row);
         }
         List<Report.Metric> columns =
-                COLUMNS.stream()
+                wanted.stream()
                         .filter(metric -> rows.stream().anyMatch(row -> row.is(metric)))
                         .toList();
         List<String> head = new ArrayList<>(List.of("work", ""));
