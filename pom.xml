@@ -108,8 +108,8 @@
     <!-- What runs the programs of the build: the toolchain's, unless Maven's own JDK is new enough. -->
     <build.java>java</build.java>
     <module-info-as-17.phase>process-classes</module-info-as-17.phase>
-    <!-- Extra JVM arguments of all tests; those of a short round want no second compiler: -Dtest.jvm=-XX:TieredStopAtLevel=1 -->
-    <test.jvm/>
+    <!-- Extra JVM arguments of all tests. They end before a second compiler pays; long forms get it by -Dtest.jvm= -->
+    <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
     <!-- Extra JVM arguments of one module's tests. -->
     <test.jvm.args/>
     <!-- Extra -Xlint keys of one module, say ",-deprecation". -->
