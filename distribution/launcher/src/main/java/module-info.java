@@ -1,5 +1,6 @@
 /** {@code bin/etcd}: flags, environment and YAML become a configuration. */
 module io.quorate.launcher {
+    requires io.quorate.api.client;
     requires io.quorate.api.text;
     requires io.quorate.cli;
     requires io.quorate.engine.server;

@@ -15,7 +15,8 @@
 #
 # The usual start forks nothing: some processes more would take as long as the JVM itself.
 
-jvm="$jvm -XX:-UsePerfData -Xlog:disable -Xlog:all=error:stderr"
+# The cache is mapped where it was made for: to move it, the JVM would read and copy all of it (ADR 28).
+jvm="-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $jvm -XX:-UsePerfData -Xlog:disable -Xlog:all=error:stderr"
 stamp=$home/lib/$tool.aot.stamp
 path=
 for module in $modules; do
@@ -89,7 +90,8 @@ record() {
   find "$cache.lock" -maxdepth 0 -mmin +5 -exec rmdir {} \; 2>/dev/null || true
   mkdir "$cache.lock" 2>/dev/null || return 0
   rm -f "$cache" "$stamp"
-  if "$java" $jvm -XX:AOTCacheOutput="$cache" -p "$path" -m "$warmup" >"$cache.log" 2>&1; then
+  # Without the optimizing compiler: each start would repeat its work at once, when a member has no time for it.
+  if "$java" -XX:TieredStopAtLevel=2 $jvm -XX:AOTCacheOutput="$cache" -p "$path" -m "$warmup" >"$cache.log" 2>&1; then
     rm -f "$cache.log"
   else
     # $cache.log says why; starts go without the cache.
