@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -135,8 +137,20 @@ public final class RotatingFile extends OutputStream {
     }
 
     private void open() throws IOException {
-        out = Files.newOutputStream(file, CREATE, APPEND);
+        out = appendTo(file);
         size = Files.size(file);
+    }
+
+    /** A new file is for its owner alone, as it names users and keys. */
+    private static OutputStream appendTo(Path path) throws IOException {
+        if (Files.notExists(path, LinkOption.NOFOLLOW_LINKS)
+                && path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+            Files.createFile(
+                    path,
+                    PosixFilePermissions.asFileAttribute(
+                            PosixFilePermissions.fromString("rw-------")));
+        }
+        return Files.newOutputStream(path, CREATE, APPEND);
     }
 
     @Override
@@ -153,6 +167,11 @@ public final class RotatingFile extends OutputStream {
 
     /** A file that cannot be put aside is written on: lines count more than sizes. */
     private void rotate() throws IOException {
+        if (Files.exists(file) && !Files.isRegularFile(file)) {
+            // A pipe or a device, such as /dev/stdout, stays where it is.
+            size = 0;
+            return;
+        }
         out.close();
         try {
             Files.move(file, aside());
@@ -239,8 +258,9 @@ public final class RotatingFile extends OutputStream {
 
     private static void compress(Path path) throws IOException {
         Path target = path.resolveSibling(path.getFileName() + COMPRESSED);
+        Files.deleteIfExists(target);
         try (InputStream in = Files.newInputStream(path);
-                OutputStream gzip = new GZIPOutputStream(Files.newOutputStream(target))) {
+                OutputStream gzip = new GZIPOutputStream(appendTo(target))) {
             in.transferTo(gzip);
         }
         Files.delete(path);

@@ -7,6 +7,7 @@ import io.quorate.engine.metrics.MetricRegistry;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,10 +22,17 @@ import java.util.stream.Collectors;
  * Holds calls back that are more than their clients may make, so that the others have their share.
  * A call that is over a limit waits a little; when that does not help it is to be refused. Any
  * thread that may wait.
+ *
+ * <p>A call passes its limits one after the other, from the narrowest to the widest. So while it
+ * waits at the limit of its user, and when it is refused there, it has taken nothing of what it
+ * shares with others.
  */
 public final class CallLimits {
     /** How long a call waits at most for its limits to let it through. */
     public static final Duration PATIENCE = Duration.ofMillis(500);
+
+    private static final Comparator<Limit> NARROWEST_FIRST =
+            Comparator.comparing(Limit::whose).thenComparing(limit -> -limit.name().length());
 
     private final List<Limited> limits;
 
@@ -54,6 +62,11 @@ public final class CallLimits {
 
         /** The size of the request. */
         long bytes();
+
+        /** Whether it goes before others on a busy member: the limit of all does not hold it. */
+        default boolean goesFirst() {
+            return false;
+        }
     }
 
     public CallLimits(List<Limit> limits, MetricRegistry metrics) {
@@ -74,7 +87,11 @@ public final class CallLimits {
                         .filter(limit -> limit.whose() == Whose.USER)
                         .map(Limit::name)
                         .collect(Collectors.toSet());
-        this.limits = limits.stream().map(limit -> new Limited(limit, metrics)).toList();
+        this.limits =
+                limits.stream()
+                        .sorted(NARROWEST_FIRST)
+                        .map(limit -> new Limited(limit, metrics))
+                        .toList();
     }
 
     /**
@@ -93,10 +110,10 @@ public final class CallLimits {
             for (Meter meter : meters) {
                 if (!meter.enter(deadline - nanoClock.getAsLong())) return refused(meter, use);
                 use.entered++;
+                long wait = meter.take(asked.bytes(), nanoClock.getAsLong(), deadline);
+                if (wait < 0) return refused(meter, use);
+                if (wait > 0) pause.nanos(wait);
             }
-            long wait = take(meters, asked.bytes(), deadline);
-            if (wait < 0) return refused(slowest(meters), use);
-            if (wait > 0) pause.nanos(wait);
             return Optional.of(use);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -111,34 +128,6 @@ public final class CallLimits {
         return Optional.empty();
     }
 
-    /**
-     * Takes a call from all of its rates, or from none.
-     *
-     * @return how long it has to wait; negative when that would be behind the deadline
-     */
-    private synchronized long take(List<Meter> meters, long bytes, long deadline) {
-        if (meters.isEmpty()) return 0;
-        long now = nanoClock.getAsLong();
-        long wait = slowest(meters).waitNanos(now);
-        if (now + wait > deadline) return -1;
-        for (Meter meter : meters) meter.take(1, bytes, now);
-        return wait;
-    }
-
-    private synchronized Meter slowest(List<Meter> meters) {
-        long now = nanoClock.getAsLong();
-        Meter slowest = meters.getFirst();
-        for (Meter meter : meters) {
-            if (meter.waitNanos(now) > slowest.waitNanos(now)) slowest = meter;
-        }
-        return slowest;
-    }
-
-    private synchronized void pay(List<Meter> meters, long bytes) {
-        long now = nanoClock.getAsLong();
-        for (Meter meter : meters) meter.take(0, bytes, now);
-    }
-
     /** A call that is under way. */
     public final class Use implements AutoCloseable {
         private final List<Meter> meters;
@@ -150,7 +139,7 @@ public final class CallLimits {
 
         /** The call was answered with so many bytes, which the next ones wait for. */
         public void answered(long bytes) {
-            if (!meters.isEmpty()) pay(meters, bytes);
+            for (Meter meter : meters) meter.pay(bytes, nanoClock.getAsLong());
         }
 
         /** The call has ended; a second time changes nothing. */
@@ -188,7 +177,7 @@ public final class CallLimits {
                                 : asked.user().equals(limit.name());
                 case ROLE -> !asked.user().isEmpty() && asked.hasRole(limit.name());
                 case PREFIX -> asked.touches(prefix);
-                case ALL -> true;
+                case ALL -> !asked.goesFirst();
             };
         }
 
@@ -203,7 +192,7 @@ public final class CallLimits {
         }
     }
 
-    /** What was used of a limit; rates are guarded by the {@link CallLimits}. */
+    /** What was used of a limit. Any thread. */
     private static final class Meter {
         final Counter refused;
 
@@ -227,14 +216,26 @@ public final class CallLimits {
             if (open != null) open.release();
         }
 
-        long waitNanos(long now) {
+        private long waitNanos(long now) {
             return Math.max(
                     calls == null ? 0 : calls.waitNanos(now),
                     bytes == null ? 0 : bytes.waitNanos(now));
         }
 
-        void take(long someCalls, long someBytes, long now) {
-            if (calls != null) calls.take(someCalls, now);
+        /**
+         * Takes a call from both rates, or from none.
+         *
+         * @return how long it has to wait; negative when that would be behind the deadline
+         */
+        synchronized long take(long someBytes, long now, long deadline) {
+            long wait = waitNanos(now);
+            if (wait > Math.max(0, deadline - now)) return -1;
+            if (calls != null) calls.take(1, now);
+            pay(someBytes, now);
+            return wait;
+        }
+
+        synchronized void pay(long someBytes, long now) {
             if (bytes != null) bytes.take(someBytes, now);
         }
     }

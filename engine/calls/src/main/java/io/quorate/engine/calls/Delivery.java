@@ -8,6 +8,7 @@ import io.quorate.engine.metrics.MetricRegistry;
 import io.quorate.spi.audit.AuditListener;
 import io.quorate.spi.audit.AuditRecord;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +22,7 @@ final class Delivery implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.calls");
 
     static final int WAITING_MAX = 65_536;
+    static final long WAITING_CHARS_MAX = 16 << 20;
     static final int BATCH_MAX = 1_000;
     private static final long CLOSE_MILLIS = 5_000;
 
@@ -31,6 +33,7 @@ final class Delivery implements AutoCloseable {
     private final String name;
     private final AuditListener listener;
     private final BlockingQueue<AuditRecord> waiting = new LinkedBlockingQueue<>(WAITING_MAX);
+    private final AtomicLong waitingChars = new AtomicLong();
     private final AtomicLong leftOut = new AtomicLong();
     private final Counter leftOutEver;
     private final Thread thread;
@@ -52,7 +55,19 @@ final class Delivery implements AutoCloseable {
 
     /** Never waits. */
     void add(AuditRecord call) {
-        if (!waiting.offer(call)) leaveOut(1);
+        long chars = chars(call);
+        if (waitingChars.addAndGet(chars) <= WAITING_CHARS_MAX && waiting.offer(call)) return;
+        waitingChars.addAndGet(-chars);
+        leaveOut(1);
+    }
+
+    /** The length of those texts that a client can make long. */
+    private static long chars(AuditRecord call) {
+        long chars = call.method().length() + call.error().length();
+        for (AuditRecord.Target target : call.targets()) {
+            chars += target.name().length() + target.rangeEnd().length();
+        }
+        return chars;
     }
 
     private void leaveOut(long calls) {
@@ -67,8 +82,9 @@ final class Delivery implements AutoCloseable {
                 List<AuditRecord> batch = new ArrayList<>();
                 batch.add(waiting.take());
                 waiting.drainTo(batch, BATCH_MAX - 1);
-                ended = batch.getLast() == END;
-                if (ended) batch.removeLast();
+                // Calls that are cut by the stop may end behind it.
+                ended = batch.removeIf(call -> call == END);
+                waitingChars.addAndGet(-batch.stream().mapToLong(Delivery::chars).sum());
                 if (!batch.isEmpty()) tell(batch);
             }
             listener.close();
@@ -104,7 +120,7 @@ final class Delivery implements AutoCloseable {
         try {
             boolean told =
                     waiting.offer(END, CLOSE_MILLIS, TimeUnit.MILLISECONDS)
-                            && thread.join(java.time.Duration.ofMillis(CLOSE_MILLIS));
+                            && thread.join(Duration.ofMillis(CLOSE_MILLIS));
             if (told) return;
             LOG.log(
                     WARNING,

@@ -21,7 +21,7 @@ public record Limit(Whose whose, String name, long calls, long bytes, int open) 
     /** A user's name that stands for each user by itself. */
     public static final String EACH = "*";
 
-    /** What a limit is about. */
+    /** What a limit is about, in the order in which calls pass them. */
     public enum Whose {
         /** Calls of a user. */
         USER,

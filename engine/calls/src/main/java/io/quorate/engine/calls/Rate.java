@@ -2,8 +2,8 @@ package io.quorate.engine.calls;
 
 /**
  * So much a second, in the long run. Whatever is taken moves the time forward until which all is
- * paid for; who comes when that is far ahead waits, or goes away. A large piece is let through like
- * a small one, and what follows waits longer. Not thread-safe.
+ * paid for; a call that comes when that is far ahead waits, or goes away. A large piece is let
+ * through like a small one, and what follows waits longer. Not thread-safe.
  */
 final class Rate {
     /** What may come at once after a rest, in time. */

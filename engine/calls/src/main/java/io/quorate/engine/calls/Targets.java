@@ -35,8 +35,14 @@ public final class Targets {
     /** Anything else: a user, a role. */
     public Targets add(String kind, String name) {
         if (isFull()) return this;
-        targets.add(new Target(kind, name));
+        targets.add(new Target(kind, cut(name)));
         return this;
+    }
+
+    /** A text that a client has chosen, no longer than a key may be here. */
+    public static String cut(String text) {
+        if (text.codePointCount(0, text.length()) <= KEY_BYTES_MAX) return text;
+        return text.substring(0, text.offsetByCodePoints(0, KEY_BYTES_MAX)) + "...";
     }
 
     private boolean isFull() {

@@ -16,9 +16,11 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -89,7 +91,7 @@ class AuditTrailTest {
     }
 
     @Test
-    void theFileHasALineForEachCallAndKeepsAsManyFilesAsItMay() throws IOException {
+    void theFileHasALineForEachCallIsRotatedAndIsItsOwnersAlone() throws IOException {
         Path file = folder.resolve("new/audit.log");
         var rules = new RotatingFile.Rules(400, 0, 0, false, false);
         try (AuditFile log = new AuditFile(file, rules, InstantSource.fixed(NOW))) {
@@ -105,6 +107,8 @@ class AuditTrailTest {
         assertTrue(JsonReader.parse(lines.getLast()) instanceof Map);
         Path aside = folder.resolve("new/audit-2026-01-31T23-59-58.250.log");
         assertEquals(2, Files.readAllLines(aside).size());
+        assertEquals(
+                "rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
     }
 
     @Test
@@ -113,7 +117,55 @@ class AuditTrailTest {
         for (int i = 0; i < 40; i++) targets.keys(new byte[5000], new byte[] {(byte) 0xff});
         assertEquals(32, targets.list().size());
         assertEquals(8, targets.further());
+        assertEquals(
+                "n".repeat(256) + "...",
+                new Targets().add("user", "n".repeat(5000)).list().getFirst().name());
         assertEquals("\\x00".repeat(256) + "...", targets.list().getFirst().name());
         assertEquals("\\xff", targets.list().getFirst().rangeEnd());
+    }
+
+    @Test
+    void largeRecordsFillTheQueueSooner() throws Exception {
+        Vendor vendor = new Vendor();
+        var keys = Collections.nCopies(32, new AuditRecord.Target("key", "k".repeat(1024)));
+        AuditRecord large = new AuditRecord(NOW, "", "", "", "", keys, 0, 1, "OK", "");
+        try (AuditTrail trail =
+                new AuditTrail(false, Map.of("acme", vendor), new MetricRegistry())) {
+            trail.add(call(0));
+            vendor.begun.await();
+            for (int i = 0; i < 1000; i++) trail.add(large);
+            vendor.goOn.countDown();
+        }
+
+        assertEquals(Delivery.WAITING_CHARS_MAX / (32 * 1024), vendor.revisions.size());
+    }
+
+    @Test
+    void aCallThatEndsDuringTheStopDoesNotKeepTheListenerOpen() throws Exception {
+        Vendor vendor = new Vendor();
+        AuditTrail trail = new AuditTrail(false, Map.of("acme", vendor), new MetricRegistry());
+        trail.add(call(0));
+        vendor.begun.await();
+        Thread stop = Thread.ofPlatform().start(trail::close);
+        while (stop.getState() != Thread.State.TIMED_WAITING) Thread.yield();
+
+        trail.add(call(1));
+        vendor.goOn.countDown();
+        stop.join();
+
+        assertEquals(List.of(1L), vendor.revisions);
+        assertTrue(vendor.closed);
+    }
+
+    @Test
+    void aDeviceIsNotRotated() throws IOException {
+        Path device = Files.createSymbolicLink(folder.resolve("out"), Path.of("/dev/null"));
+        var rules = new RotatingFile.Rules(10, 0, 0, false, false);
+        try (AuditFile log = new AuditFile(device, rules, InstantSource.fixed(NOW))) {
+            log.record(List.of(call(1)), 0);
+            log.record(List.of(call(2)), 0);
+        }
+
+        assertTrue(Files.isSymbolicLink(device));
     }
 }

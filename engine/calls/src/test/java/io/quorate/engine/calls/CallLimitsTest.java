@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
 /** Calls and their limits, by a clock that goes on only when a call waits or the test says so. */
@@ -73,23 +76,23 @@ class CallLimitsTest {
     }
 
     @Test
-    void whoAsksForTenTimesAsMuchIsRefusedAndTheOthersDoNotNotice() throws IOException {
-        CallLimits limits = limits("user:noisy calls=100");
+    void aUserThatAsksForTenTimesAsMuchIsRefusedAndTheOthersDoNotNotice() throws IOException {
         int passed = 0;
         // A thousand calls a second from many threads: none of them stops the clock by waiting.
         CallLimits busy =
                 new CallLimits(
-                        java.util.List.of(Limit.parse("user:noisy calls=100")),
+                        List.of(Limit.parse("user:noisy calls=100")),
                         metrics,
                         Duration.ofMillis(500),
                         () -> now,
-                        nanos -> {});
+                        nanos -> waited += nanos);
         for (int i = 0; i < 10_000; i++) {
             passed += pass(busy, 1, call("noisy", "a", 1));
             now += SECOND / 1000;
         }
         assertEquals(1000, passed, 70);
-        assertEquals(500, pass(limits, 500, call("quiet", "a", 1)));
+        waited = 0;
+        assertEquals(500, pass(busy, 500, call("quiet", "a", 1)));
         assertEquals(0, waited);
         StringBuilder page = new StringBuilder();
         metrics.text(page);
@@ -115,7 +118,7 @@ class CallLimitsTest {
     void callsUnderWayAreCountedUntilTheyEnd() {
         CallLimits limits =
                 new CallLimits(
-                        java.util.List.of(Limit.parse("role:batch open=2")),
+                        List.of(Limit.parse("role:batch open=2")),
                         metrics,
                         Duration.ZERO,
                         () -> now,
@@ -142,7 +145,7 @@ class CallLimitsTest {
         assertEquals(0, waited);
     }
 
-    /** What one limit refuses has taken nothing from the others. */
+    /** What a narrow limit refuses has taken nothing from the wider ones. */
     @Test
     void aCallMustFitAllOfItsLimits() {
         CallLimits limits = limits("all calls=1000", "user:a bytes=10");
@@ -151,5 +154,23 @@ class CallLimitsTest {
         assertFalse(limits.begin(call("a", "a", 1)).isPresent());
         assertEquals(100, pass(limits, 100, call("b", "a", 1)));
         assertEquals(0, waited, "a tenth of a second's calls, less the one that came before");
+    }
+
+    @Test
+    void aCallThatWaitsAtItsOwnLimitHoldsNoPlaceOfTheOthers() {
+        List<Integer> passedMeanwhile = new ArrayList<>();
+        AtomicReference<CallLimits> limits = new AtomicReference<>();
+        limits.set(
+                new CallLimits(
+                        List.of(Limit.parse("all open=1"), Limit.parse("user:noisy calls=4")),
+                        metrics,
+                        Duration.ofMillis(500),
+                        () -> now,
+                        nanos ->
+                                passedMeanwhile.add(pass(limits.get(), 1, call("quiet", "a", 1)))));
+
+        assertEquals(2, pass(limits.get(), 2, call("noisy", "a", 1)));
+
+        assertEquals(List.of(1), passedMeanwhile);
     }
 }

@@ -16,6 +16,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.quorate.api.grpc.GrpcPeer;
 import io.quorate.api.proto.LeaseGrantResponse;
+import io.quorate.api.proto.MemberAddResponse;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.engine.calls.AuditTrail;
 import io.quorate.engine.calls.Client;
@@ -106,6 +107,8 @@ final class AuditedCalls implements ServerInterceptor {
             Targets targets = Subjects.of(asked);
             if (answer instanceof LeaseGrantResponse lease) {
                 targets = new Targets().add("lease", Long.toHexString(lease.getID()));
+            } else if (answer instanceof MemberAddResponse added) {
+                targets.add("member", Long.toHexString(added.getMember().getID()));
             }
             Attributes attributes = getAttributes();
             Client client =
@@ -124,7 +127,7 @@ final class AuditedCalls implements ServerInterceptor {
                             targets.further(),
                             revision(),
                             status.getCode().name(),
-                            error == null ? "" : error));
+                            error == null ? "" : Targets.cut(error)));
         }
 
         /** Some calls are refused before their service asks for it. */

@@ -12,14 +12,14 @@ import java.util.function.BiConsumer;
 final class CallNotes {
     static final Context.Key<CallNotes> KEY = Context.key("call-notes");
 
-    private final BiConsumer<Object, Status> refusals;
+    private final BiConsumer<Object, Status> parts;
     private volatile String user;
 
     /**
-     * @param refusals told of a part of a stream that was refused, while the stream goes on
+     * @param parts told of a part of a stream, while the stream goes on
      */
-    CallNotes(BiConsumer<Object, Status> refusals) {
-        this.refusals = refusals;
+    CallNotes(BiConsumer<Object, Status> parts) {
+        this.parts = parts;
     }
 
     /** The service has found out who calls; the last one counts. */
@@ -28,10 +28,10 @@ final class CallNotes {
         if (notes != null) notes.user = name;
     }
 
-    /** A request within a stream was refused. */
-    static void refused(Object request, Status why) {
+    /** A request within a stream was let in, or refused. */
+    static void judged(Object request, Status verdict) {
         CallNotes notes = KEY.get();
-        if (notes != null) notes.refusals.accept(request, why);
+        if (notes != null) notes.parts.accept(request, verdict);
     }
 
     /** Null while nobody has asked. */

@@ -11,6 +11,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.engine.calls.CallLimits;
 import io.quorate.engine.calls.CallLimits.Asked;
@@ -57,19 +58,25 @@ final class LimitedCalls implements ServerInterceptor {
         }
         Limited<Q, A> limited = new Limited<>(call);
         return new SimpleForwardingServerCallListener<>(next.startCall(limited, headers)) {
+            private Q request;
+
             @Override
-            public void onMessage(Q request) {
-                limited.use = limits.begin(new Request(request));
-                if (limited.use.isPresent()) {
-                    super.onMessage(request);
+            public void onMessage(Q message) {
+                request = message;
+                super.onMessage(message);
+            }
+
+            /** The work begins here, so a client that is slow to end its request holds no place. */
+            @Override
+            public void onHalfClose() {
+                // The service itself answers a call that has no request, or more than one.
+                if (request == null
+                        || limited.ended
+                        || limited.begin(limits.begin(new Request(request)))) {
+                    super.onHalfClose();
                 } else {
                     call.close(REFUSED, new Metadata());
                 }
-            }
-
-            @Override
-            public void onHalfClose() {
-                if (limited.use.isPresent()) super.onHalfClose();
             }
 
             @Override
@@ -123,11 +130,18 @@ final class LimitedCalls implements ServerInterceptor {
         public long bytes() {
             return request.getSerializedSize();
         }
+
+        /** Each lock and each election begins with a lease. */
+        @Override
+        public boolean goesFirst() {
+            return request instanceof LeaseGrantRequest;
+        }
     }
 
     /** A call whose answers count, and which ends once. */
     private static final class Limited<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private volatile Optional<Use> use = Optional.empty();
+        private volatile boolean ended;
 
         Limited(ServerCall<Q, A> call) {
             super(call);
@@ -145,7 +159,15 @@ final class LimitedCalls implements ServerInterceptor {
             super.close(status, trailers);
         }
 
+        /** Whether the limits have let it in. */
+        boolean begin(Optional<Use> granted) {
+            use = granted;
+            if (ended) end();
+            return granted.isPresent();
+        }
+
         void end() {
+            ended = true;
             use.ifPresent(Use::close);
         }
     }

@@ -35,7 +35,6 @@ import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchGrpc;
-import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.election.CampaignRequest;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.election.LeaderRequest;
@@ -46,6 +45,7 @@ import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.api.proto.lock.UnlockRequest;
 import io.quorate.engine.calls.Targets;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiPredicate;
@@ -135,22 +135,21 @@ final class Subjects {
      * @param request null for a call that ended before its request came
      */
     static Targets of(Object request) {
-        Targets targets = new Targets();
+        return of(request, new Targets());
+    }
+
+    private static Targets of(Object request, Targets targets) {
         return switch (request) {
             case RangeRequest range -> keys(targets, range.getKey(), range.getRangeEnd());
             case PutRequest put -> key(targets, put.getKey());
             case DeleteRangeRequest delete -> keys(targets, delete.getKey(), delete.getRangeEnd());
             case TxnRequest txn -> {
-                anyKey(
-                        txn,
-                        (key, end) -> {
-                            keys(targets, key, end);
-                            return false;
-                        });
+                // Writes come first, as there may be no room for all.
+                ops(txn).sorted(Comparator.comparing(RequestOp::hasRequestRange))
+                        .forEach(op -> of(operation(op), targets));
                 yield targets;
             }
-            case WatchRequest watch ->
-                    watch.hasCreateRequest() ? of(watch.getCreateRequest()) : targets;
+
             case WatchCreateRequest create -> keys(targets, create.getKey(), create.getRangeEnd());
             case LockRequest lock -> key(targets, lock.getName());
             case UnlockRequest unlock -> key(targets, unlock.getKey());

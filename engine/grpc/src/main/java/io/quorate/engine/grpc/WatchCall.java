@@ -100,11 +100,12 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                         .requireRead(service.callers.current(), key, query.rangeEnd());
             } catch (RuntimeException refusal) {
                 Status status = Failures.status(refusal);
-                CallNotes.refused(request, status);
+                CallNotes.judged(request, status);
                 stream.refuse(reason(status));
                 return;
             }
         }
+        CallNotes.judged(request, Status.OK);
         stream.create(request.getWatchId(), query);
     }
 

@@ -6,7 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
 
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
@@ -267,14 +270,15 @@ class OversightTest {
         next();
         enableAuth();
         KVGrpc.KVBlockingStub kv = server.kv.withInterceptors(token(login("u")));
-        kv.put(put("a"));
+        kv.put(put("a").toBuilder().setValue(bytes("v".repeat(1000))).build());
         assertThrows(StatusRuntimeException.class, () -> kv.put(put("a")));
         server.kv.withInterceptors(token(login("root"))).put(put("a"));
     }
 
     @Test
-    void renewalsAndLocksPassWhileAllOthersWait() throws Exception {
+    void leasesAndLocksPassWhileAllOthersWait() throws Exception {
         start(false, "all bytes=10");
+        server.kv.put(put("a".repeat(1000)));
         long lease =
                 LeaseGrpc.newBlockingStub(server.channel)
                         .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build())
@@ -303,5 +307,53 @@ class OversightTest {
         renewals.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
         assertEquals(60, renewed.get(30, TimeUnit.SECONDS).getTTL());
         renewals.onCompleted();
+    }
+
+    @Test
+    void aCallWithoutExactlyOneRequestEndsAndHoldsNoPlace() throws Exception {
+        start(false, "all open=1");
+        var streamed = KVGrpc.getPutMethod().toBuilder().setType(MethodType.BIDI_STREAMING).build();
+        for (int requests : new int[] {0, 2}) {
+            CompletableFuture<Status> ended = new CompletableFuture<>();
+            var call = server.channel.newCall(streamed, CallOptions.DEFAULT);
+            call.start(
+                    new ClientCall.Listener<>() {
+                        @Override
+                        public void onClose(Status status, Metadata trailers) {
+                            ended.complete(status);
+                        }
+                    },
+                    new Metadata());
+            for (int i = 0; i < requests; i++) call.sendMessage(put("a"));
+            call.halfClose();
+
+            assertFalse(ended.get(30, TimeUnit.SECONDS).isOk());
+            server.kv.put(put("a"));
+        }
+    }
+
+    @Test
+    void theWritesOfALongTransactionAreToldBeforeItsReads() throws Exception {
+        start(false);
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        for (int i = 0; i < 40; i++) txn.addSuccessBuilder().setRequestRange(get("read"));
+        txn.addSuccessBuilder().setRequestPut(put("written"));
+
+        server.kv.txn(txn.build());
+
+        assertEquals("written", told.take().targets().getFirst().name());
+    }
+
+    /** Clients put all their watches on one stream. */
+    @Test
+    void eachWatchOfAStreamIsToldWhereAllIsWanted() throws Exception {
+        start(true);
+        try (WatchClient watch = new WatchClient(server.channel)) {
+            watch.create("a");
+            watch.create("b");
+
+            assertEquals("a", told.take().targets().getFirst().name());
+            assertEquals("b", told.take().targets().getFirst().name());
+        }
     }
 }

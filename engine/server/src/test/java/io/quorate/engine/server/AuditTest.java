@@ -83,10 +83,13 @@ class AuditTest {
             assertEquals(
                     200, send("POST", url + "/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"YQ==\"}"));
             assertEquals(201, send("PUT", url + "/v2/keys/a", "value=1"));
+            String learner = "{\"peerURLs\":[\"http://127.0.0.1:1\"],\"isLearner\":true}";
+            assertEquals(200, send("POST", url + "/v3/cluster/member/add", learner));
         }
         List<String> lines = Files.readAllLines(file);
         assertEquals(lines, Files.readAllLines(copy));
-        assertEquals(2, lines.size());
+        assertEquals(3, lines.size());
+        assertTrue(lines.get(2).contains("MemberAdd\",\"targets\":[{\"member\":"), lines.get(2));
         assertTrue(
                 lines.get(0)
                         .matches(

@@ -51,7 +51,9 @@ final class AuditedRequests implements ContainerResponseFilter {
                         request.getProperty(Access.USER) instanceof String user ? user : "",
                         client.certificate(),
                         client.address(),
-                        request.getMethod() + " " + (isKey ? KEYS : Bytes.toText(path)),
+                        request.getMethod()
+                                + " "
+                                + (isKey ? KEYS : Targets.cut(Bytes.toText(path))),
                         targets.list(),
                         targets.further(),
                         index == null ? 0 : Long.parseUnsignedLong(index),

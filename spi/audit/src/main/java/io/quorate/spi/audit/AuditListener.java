@@ -10,8 +10,8 @@ import java.util.List;
  * <ul>
  *   <li>One thread calls all methods, one after another. It is the listener's own: no client, no
  *       other listener and no part of the member waits for it, so it may block.
- *   <li>A listener that is slow finds more calls in its next batch. When 65,536 wait, further ones
- *       are left out and counted.
+ *   <li>A listener that is slow finds more calls in its next batch. When 65,536 wait, or 16 MiB of
+ *       their texts, further ones are left out and counted.
  *   <li>When {@link #record} throws, its calls count as left out, and the next ones come as if
  *       nothing had been. The member logs the first failure of a row.
  *   <li>A call is told once it has ended, be it done or refused; the order is about that of the

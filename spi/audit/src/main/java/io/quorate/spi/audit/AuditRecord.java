@@ -14,7 +14,7 @@ import java.util.List;
  * @param certificate common name in the client's certificate; empty for none
  * @param remote address and port that the client called from; empty for a socket of the file system
  * @param method such as {@code /etcdserverpb.KV/Put} for a call by gRPC or JSON, or {@code PUT
- *     /v2/keys/a} for one of the v2 API
+ *     /v2/keys} for one of the v2 API
  * @param targets what it was about, at most 32
  * @param furtherTargets how many more there were
  * @param revision of the store, as the answer tells it; 0 where it tells none
