@@ -8,6 +8,7 @@ module io.quorate.engine.node {
     requires transitive io.quorate.spi.transport;
     requires io.quorate.api.proto;
     requires io.quorate.api.text;
+    requires io.quorate.api.tls;
 
     exports io.quorate.engine.node;
 }

@@ -4,6 +4,7 @@
  */
 module io.quorate.transport.link {
     requires transitive io.quorate.spi.transport;
+    requires io.quorate.api.tls;
 
     exports io.quorate.transport.link;
 }

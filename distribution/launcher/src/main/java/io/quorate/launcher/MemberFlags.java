@@ -82,7 +82,7 @@ final class MemberFlags {
                             "",
                             Support.WORKS,
                             "Where to listen for other members.",
-                            "IP addresses or localhost; http or https."),
+                            "IP addresses or localhost, http or https; or unix://PATH and unixs://PATH."),
                     Flag.of(
                             "listen-client-urls",
                             Section.MEMBER,

@@ -7,26 +7,20 @@ import io.quorate.api.grpc.ClientSettings;
 import io.quorate.api.grpc.GrpcClientConnection;
 import io.quorate.api.tls.ChannelSocket;
 
-import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
-import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
-import java.nio.channels.SocketChannel;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -67,22 +61,19 @@ final class SocketConnection implements ByteSink {
             ScheduledExecutorService timer,
             ThreadFactory readers)
             throws IOException {
+        int millis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
         Socket raw =
                 endpoint.file().isPresent()
-                        ? connect(endpoint.file().get(), timeout, timer)
+                        ? ChannelSocket.connect(endpoint.file().get(), millis)
                         : connect(endpoint, timeout);
         SocketConnection socket;
-        // Reads from a channel have no timeout of their own.
-        Runnable inTime = raw instanceof ChannelSocket ? closeAfter(timeout, raw, timer) : () -> {};
         try {
-            raw.setSoTimeout(Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE));
+            raw.setSoTimeout(millis);
             socket =
                     new SocketConnection(
                             raw, endpoint.tls() ? TlsSockets.wrap(raw, endpoint, tls) : raw);
             raw.setSoTimeout(0);
-            inTime.run();
         } catch (IOException | RuntimeException e) {
-            inTime.run();
             raw.close();
             throw e;
         }
@@ -131,35 +122,6 @@ final class SocketConnection implements ByteSink {
         }
         connection.disconnected(failure);
         throw new IOException(failure);
-    }
-
-    private static Socket connect(Path file, Duration timeout, ScheduledExecutorService timer)
-            throws IOException {
-        SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
-        Runnable inTime = closeAfter(timeout, channel, timer);
-        try {
-            channel.connect(UnixDomainSocketAddress.of(file));
-            return new ChannelSocket(channel);
-        } catch (IOException e) {
-            channel.close();
-            throw e;
-        } finally {
-            inTime.run();
-        }
-    }
-
-    /** Returns what a caller that has come in time is to call. */
-    private static Runnable closeAfter(
-            Duration timeout, Closeable socket, ScheduledExecutorService timer) {
-        ScheduledFuture<?> close =
-                timer.schedule(
-                        () -> {
-                            socket.close();
-                            return null;
-                        },
-                        timeout.toNanos(),
-                        TimeUnit.NANOSECONDS);
-        return () -> close.cancel(false);
     }
 
     private static Socket connect(Endpoint endpoint, Duration timeout) throws IOException {

@@ -6,27 +6,80 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketAddress;
+import java.net.SocketTimeoutException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A connected channel in blocking mode as a {@link Socket}. Sockets of the file system are channels
  * only, while TLS in Java wants a socket to be put on.
  *
- * <p>Reads have no timeout: a caller that wants one closes the socket. Options of TCP are taken and
- * have no effect. One thread may read while another writes; any thread may close.
+ * <p>A read that times out closes the socket, since a channel has no other way to end it. Options
+ * of TCP are taken and have no effect. One thread may read while another writes; any thread may
+ * close.
  */
 public final class ChannelSocket extends Socket {
     private final SocketChannel channel;
     private final InputStream in = new In();
     private final OutputStream out = new Out();
+    private volatile int readMillis;
 
     /**
      * @param channel connected; belongs to this socket from now on
      */
     public ChannelSocket(SocketChannel channel) {
         this.channel = channel;
+    }
+
+    /**
+     * Connects to a socket of the file system.
+     *
+     * @param millis to wait for a server whose queue of connections is full; 0 for ever
+     */
+    public static ChannelSocket connect(Path file, int millis) throws IOException {
+        SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
+        ChannelSocket socket = new ChannelSocket(channel);
+        try {
+            socket.within(millis, () -> channel.connect(UnixDomainSocketAddress.of(file)));
+            return socket;
+        } catch (IOException e) {
+            channel.close();
+            throw e;
+        }
+    }
+
+    private interface Blocking<T> {
+        T call() throws IOException;
+    }
+
+    private <T> T within(int millis, Blocking<T> work) throws IOException {
+        if (millis == 0) return work.call();
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        done.orTimeout(millis, TimeUnit.MILLISECONDS).exceptionally(late -> cut());
+        try {
+            return work.call();
+        } catch (IOException e) {
+            throw done.isDone()
+                    ? new SocketTimeoutException("nothing came in " + millis + " ms")
+                    : e;
+        } finally {
+            done.complete(null);
+        }
+    }
+
+    private Void cut() {
+        try {
+            channel.close();
+        } catch (IOException e) {
+            // It is of no use any more, which is all that was wanted.
+        }
+        return null;
     }
 
     @Override
@@ -127,11 +180,13 @@ public final class ChannelSocket extends Socket {
     }
 
     @Override
-    public void setSoTimeout(int millis) {}
+    public void setSoTimeout(int millis) {
+        readMillis = millis;
+    }
 
     @Override
     public int getSoTimeout() {
-        return 0;
+        return readMillis;
     }
 
     @Override
@@ -174,7 +229,8 @@ public final class ChannelSocket extends Socket {
         @Override
         public int read(byte[] bytes, int offset, int length) throws IOException {
             Objects.checkFromIndexSize(offset, length, bytes.length);
-            return length == 0 ? 0 : channel.read(ByteBuffer.wrap(bytes, offset, length));
+            if (length == 0) return 0;
+            return within(readMillis, () -> channel.read(ByteBuffer.wrap(bytes, offset, length)));
         }
 
         @Override

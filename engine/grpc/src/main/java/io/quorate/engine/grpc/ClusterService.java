@@ -24,6 +24,7 @@ import java.net.URISyntaxException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** The members (CL-*). */
 final class ClusterService extends ClusterGrpc.ClusterImplBase {
@@ -31,6 +32,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
     private static final long NO_REVISION = 0;
 
     private static final Set<String> SCHEMES = Set.of("http", "https");
+    private static final Pattern UNIX_URL = Pattern.compile("unixs?:.*[^/]");
 
     private final Node node;
     private final Callers callers;
@@ -154,6 +156,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
     private static boolean isPeerUrl(String text) {
         try {
             URI url = new URI(text.strip());
+            if (UNIX_URL.matcher(url.toString()).matches()) return true;
             return url.getScheme() != null
                     && SCHEMES.contains(url.getScheme())
                     && url.getHost() != null

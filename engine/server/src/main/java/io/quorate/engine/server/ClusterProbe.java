@@ -6,6 +6,7 @@ import static java.lang.System.Logger.Level.WARNING;
 import io.quorate.api.listener.MemberUrl;
 import io.quorate.api.text.LogFields;
 import io.quorate.api.tls.TlsContexts;
+import io.quorate.api.tls.UnixUrl;
 import io.quorate.engine.node.RunningCluster;
 import io.quorate.engine.state.Member;
 import io.quorate.engine.state.MemberJson;
@@ -14,12 +15,9 @@ import io.quorate.spi.storage.StorageException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
-import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-
-import javax.net.ssl.HttpsURLConnection;
 
 /** Asks members of a cluster what the cluster is, before this member is one of it (PE-01). */
 final class ClusterProbe {
@@ -47,7 +45,7 @@ final class ClusterProbe {
         for (MemberUrl peer : peers) {
             String address = peer.text() + "/members";
             try {
-                RunningCluster cluster = get(address);
+                RunningCluster cluster = get(peer);
                 if (!cluster.members().isEmpty()) return Optional.of(cluster);
             } catch (IOException | StorageException.Corruption | IllegalArgumentException e) {
                 LOG.log(
@@ -59,12 +57,9 @@ final class ClusterProbe {
         return Optional.empty();
     }
 
-    private RunningCluster get(String address) throws IOException {
+    private RunningCluster get(MemberUrl peer) throws IOException {
         HttpURLConnection connection =
-                (HttpURLConnection) URI.create(address).toURL().openConnection();
-        if (connection instanceof HttpsURLConnection secure && tls.isPresent()) {
-            secure.setSSLSocketFactory(tls.get().outgoing());
-        }
+                UnixUrl.request(peer.text(), "/members", tls.map(TlsContexts::outgoing));
         connection.setConnectTimeout((int) timeout.toMillis());
         connection.setReadTimeout((int) timeout.toMillis());
         connection.setInstanceFollowRedirects(false);

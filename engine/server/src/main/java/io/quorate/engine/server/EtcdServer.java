@@ -179,7 +179,6 @@ public final class EtcdServer implements AutoCloseable {
      * @throws StorageException for storage that cannot be opened
      */
     public static EtcdServer start(ServerConfig config) {
-        refuseUnserved(config);
         MachineLimits.check(config);
         ServerConfig.Addresses addresses = config.addresses();
         DataDirectory directory = StartException.in(() -> DataDirectory.inspect(config));
@@ -369,17 +368,5 @@ public final class EtcdServer implements AutoCloseable {
                             plugin.location()));
         }
         return plugins;
-    }
-
-    private static void refuseUnserved(ServerConfig config) {
-        for (MemberUrl url : config.addresses().listenPeer()) {
-            if (url.local()) {
-                throw new ConfigException(
-                        "cannot listen on "
-                                + url
-                                + ": sockets of the file system are for clients; for peers use"
-                                + " http or https");
-            }
-        }
     }
 }

@@ -1,5 +1,6 @@
 package io.quorate.engine.server;
 
+import io.quorate.api.listener.ConfigException;
 import io.quorate.api.listener.MemberUrl;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.engine.metrics.MetricRegistry;
@@ -17,10 +18,12 @@ import io.quorate.spi.transport.TransportProvider;
 import io.quorate.spi.transport.TransportTls;
 
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 import javax.net.ssl.SSLSocketFactory;
 
@@ -29,6 +32,8 @@ final class PeerNetwork implements Network {
     private final TransportProvider provider;
     private final Map<String, String> settings;
     private final List<MemberUrl> listen;
+    private final List<MemberUrl> ports;
+    private final List<MemberUrl> files;
     private final boolean reusePort;
     private final Secrets secrets;
     private final MetricRegistry metrics;
@@ -54,6 +59,13 @@ final class PeerNetwork implements Network {
         this.provider = provider;
         this.settings = settings;
         this.listen = listen;
+        this.ports = listen.stream().filter(url -> !url.local()).toList();
+        this.files = listen.stream().filter(MemberUrl::local).toList();
+        if (!files.isEmpty() && !provider.overUnixSockets()) {
+            throw new ConfigException(
+                    "cannot listen on %s: the transport \"%s\" has no sockets of the file system; use http or https for peers, or --transport=tcp"
+                            .formatted(files.getFirst(), provider.name()));
+        }
         this.reusePort = reusePort;
         this.secrets = secrets;
         this.metrics = metrics;
@@ -88,13 +100,14 @@ final class PeerNetwork implements Network {
         return secrets.peer().map(TlsContexts::outgoing);
     }
 
-    /** {@code host:port} of each address, with the ports that the system chose. */
+    /** {@code host:port} of each address, with the ports that the system chose; then the files. */
     List<String> addresses() {
-        return bound.stream()
-                .map(address ->
-                        MemberUrl.hostPort(
-                                address.getAddress().getHostAddress(), address.getPort()))
-                .toList();
+        Stream<String> sockets =
+                bound.stream()
+                        .map(address ->
+                                MemberUrl.hostPort(
+                                        address.getAddress().getHostAddress(), address.getPort()));
+        return Stream.concat(sockets, files.stream().map(MemberUrl::hostPort)).toList();
     }
 
     private final class Env implements TransportEnv {
@@ -125,7 +138,12 @@ final class PeerNetwork implements Network {
 
         @Override
         public List<InetSocketAddress> listen() {
-            return listen.stream().map(MemberUrl::address).toList();
+            return ports.stream().map(MemberUrl::address).toList();
+        }
+
+        @Override
+        public List<URI> listenUnix() {
+            return files.stream().map(url -> URI.create(url.text())).toList();
         }
 
         @Override
@@ -145,7 +163,7 @@ final class PeerNetwork implements Network {
 
         @Override
         public boolean secure(int index) {
-            return listen.get(index).secure();
+            return ports.get(index).secure();
         }
 
         @Override

@@ -4,6 +4,7 @@ import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.plugin.Stable;
 
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.util.List;
 import java.util.Optional;
 
@@ -24,6 +25,14 @@ public interface TransportEnv {
 
     /** Addresses to bind; port 0 lets the system choose. */
     List<InetSocketAddress> listen();
+
+    /**
+     * Sockets of the file system to bind as well: {@code unix://PATH}, or {@code unixs://PATH} for
+     * TLS. Empty unless the provider is {@linkplain TransportProvider#overUnixSockets able to}.
+     */
+    default List<URI> listenUnix() {
+        return List.of();
+    }
 
     /**
      * Whether other sockets may be bound to the ports of {@link #listen()} while these are ({@code

@@ -23,6 +23,14 @@ public interface TransportProvider extends Plugin {
     }
 
     /**
+     * Whether it binds {@link TransportEnv#listenUnix()} and reaches peers at such URLs. If not,
+     * the server refuses to start with them.
+     */
+    default boolean overUnixSockets() {
+        return false;
+    }
+
+    /**
      * Whether members of etcd may be at the other end. The server then keeps to what those
      * understand: the body of a snapshot, for one, is a database file of etcd. Messages and the
      * headers of snapshots are etcd's {@code raftpb.Message} in any case.

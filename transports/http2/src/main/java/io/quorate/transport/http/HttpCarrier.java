@@ -29,6 +29,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
@@ -192,8 +193,8 @@ final class HttpCarrier implements Carrier {
                 new GrpcClientConnection(
                         new SocketSink(raw, out),
                         client,
-                        url.getRawAuthority(),
-                        "https".equals(url.getScheme()),
+                        Objects.requireNonNullElse(url.getRawAuthority(), "localhost"),
+                        List.of("https", "unixs").contains(url.getScheme()),
                         threads,
                         timer,
                         Deadline.getSystemTicker(),

@@ -29,6 +29,11 @@ public final class HttpTransportProvider implements TransportProvider {
     }
 
     @Override
+    public boolean overUnixSockets() {
+        return true;
+    }
+
+    @Override
     public Transport open(TransportEnv env, TransportHandler handler) {
         return LinkTransport.open(env, handler, new HttpCarrier());
     }

@@ -1,5 +1,7 @@
 package io.quorate.transport.link;
 
+import io.quorate.api.tls.ChannelSocket;
+import io.quorate.api.tls.UnixUrl;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.Refusal;
 import io.quorate.spi.transport.TransportEnv;
@@ -9,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.URI;
+import java.util.Optional;
 
 import javax.net.ssl.SSLException;
 
@@ -32,13 +35,19 @@ final class Dialer {
      * @throws Refused when one of the two does not want to talk to the other
      */
     Connection dial(Peer peer, URI url, Hello.Lane lane) throws IOException {
-        Socket raw = carrier.socket(url);
-        boolean done = false;
         int timeout = (int) settings.connectTimeout().toMillis();
+        Optional<UnixUrl> local = UnixUrl.of(url.toString());
+        Socket raw =
+                local.isPresent()
+                        ? ChannelSocket.connect(local.get().file(), timeout)
+                        : carrier.socket(url);
+        boolean done = false;
         try (var _ = deadlines.closing(raw, settings.connectTimeout().multipliedBy(2))) {
             raw.setTcpNoDelay(true);
             raw.setSoTimeout(timeout);
-            raw.connect(new InetSocketAddress(url.getHost(), url.getPort()), timeout);
+            if (local.isEmpty()) {
+                raw.connect(new InetSocketAddress(url.getHost(), url.getPort()), timeout);
+            }
             Socket secured = PeerTls.connect(env, raw, url, carrier.applicationProtocols());
             Connection connection = welcomed(raw, secured, peer, url, lane);
             connection.readTimeout((int) settings.idleTimeout().toMillis());

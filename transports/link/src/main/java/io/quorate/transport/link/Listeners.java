@@ -10,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.StandardSocketOptions;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -45,6 +46,7 @@ public final class Listeners implements AutoCloseable {
             for (InetSocketAddress address : env.listen()) {
                 servers.add(bind(address, env.reusePort()));
             }
+            for (URI url : env.listenUnix()) servers.add(UnixServerSocket.at(url));
         } catch (TransportException e) {
             servers.forEach(Listeners::quietly);
             throw e;
@@ -55,7 +57,8 @@ public final class Listeners implements AutoCloseable {
     public void accept(Taker taker) {
         for (int i = 0; i < servers.size(); i++) {
             ServerSocket server = servers.get(i);
-            boolean secure = env.secure(i);
+            boolean secure =
+                    server instanceof UnixServerSocket unix ? unix.secure() : env.secure(i);
             acceptors.add(
                     Thread.ofVirtual()
                             .name("peer-accept-" + server.getLocalPort())
@@ -94,6 +97,7 @@ public final class Listeners implements AutoCloseable {
     /** The addresses, with the ports that the system chose. */
     public List<InetSocketAddress> addresses() {
         return servers.stream()
+                .filter(server -> !(server instanceof UnixServerSocket))
                 .map(server -> (InetSocketAddress) server.getLocalSocketAddress())
                 .toList();
     }

@@ -2,6 +2,7 @@ package io.quorate.transport.link;
 
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.tls.UnixUrl;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportTls;
 
@@ -14,6 +15,7 @@ import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SNIMatcher;
@@ -32,7 +34,9 @@ public final class PeerTls {
     /** Shakes hands with the peer if its URL asks for TLS; else returns the socket as it is. */
     public static Socket connect(TransportEnv env, Socket raw, URI url, List<String> protocols)
             throws IOException {
-        if (!"https".equals(url.getScheme())) return raw;
+        Optional<UnixUrl> local = UnixUrl.of(url.toString());
+        if (!local.map(UnixUrl::secure).orElse("https".equals(url.getScheme()))) return raw;
+        String host = local.map(UnixUrl::host).orElse(url.getHost());
         if (env.tls().isEmpty()) {
             throw new IOException(
                     url
@@ -45,7 +49,7 @@ public final class PeerTls {
                                 .get()
                                 .client()
                                 .getSocketFactory()
-                                .createSocket(raw, url.getHost(), url.getPort(), true);
+                                .createSocket(raw, host, url.getPort(), true);
         SSLParameters parameters = env.tls().get().clientParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
         parameters.setApplicationProtocols(protocols.toArray(String[]::new));

@@ -1,5 +1,6 @@
 package io.quorate.engine.node.members;
 
+import io.quorate.api.tls.UnixUrl;
 import io.quorate.engine.state.Member;
 
 import java.io.IOException;
@@ -12,7 +13,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 
-import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocketFactory;
 
 /** Requests to the pages of other members' peer addresses. They block. Any thread. */
@@ -55,8 +55,8 @@ public final class PeerRequests {
      * @throws Refused for any answer but 200
      * @throws IOException when there is none
      */
-    public byte[] get(String address, Map<String, String> headers) throws IOException {
-        HttpURLConnection connection = connection(address, headers);
+    public byte[] get(String url, String page, Map<String, String> headers) throws IOException {
+        HttpURLConnection connection = connection(url, page, headers);
         try {
             return answer(connection);
         } finally {
@@ -64,14 +64,22 @@ public final class PeerRequests {
         }
     }
 
-    /** As {@link #get(String, Map)}, with JSON in the body and for a short answer. */
-    public byte[] get(String address, String json, Map<String, String> headers) throws IOException {
+    /** As {@link #get(String, String, Map)}, with JSON in the body and for a short answer. */
+    public byte[] get(String url, String page, String json, Map<String, String> headers)
+            throws IOException {
+        if (UnixUrl.of(url).isPresent()) {
+            // Unlike those of the JDK, these connections leave a GET with a body a GET.
+            HttpURLConnection connection = connection(url, page, headers);
+            connection.getOutputStream().write(json.getBytes(StandardCharsets.UTF_8));
+            return answer(connection);
+        }
         return GetWithBody.ask(
-                URI.create(address), json, headers, (int) timeout.toMillis(), secure);
+                URI.create(url + page), json, headers, (int) timeout.toMillis(), secure);
     }
 
     /**
-     * As {@link #post(String, byte[], Map)}, at the first peer URL of a member that answers.
+     * As {@link #post(String, String, byte[], Map)}, at the first peer URL of a member that
+     * answers.
      *
      * @param page with a slash in front
      */
@@ -80,7 +88,7 @@ public final class PeerRequests {
         IOException last = new IOException("the member has no peer URL");
         for (String url : member.peerUrls()) {
             try {
-                return post(url + page, body, headers);
+                return post(url, page, body, headers);
             } catch (Refused e) {
                 throw e;
             } catch (IOException e) {
@@ -94,9 +102,9 @@ public final class PeerRequests {
      * @throws Refused for any answer but 200
      * @throws IOException when there is none
      */
-    private byte[] post(String address, byte[] body, Map<String, String> headers)
+    private byte[] post(String url, String page, byte[] body, Map<String, String> headers)
             throws IOException {
-        HttpURLConnection connection = connection(address, headers);
+        HttpURLConnection connection = connection(url, page, headers);
         connection.setRequestProperty("Content-Type", "application/protobuf");
         connection.setRequestMethod("POST");
         connection.setFixedLengthStreamingMode(body.length);
@@ -111,13 +119,9 @@ public final class PeerRequests {
         }
     }
 
-    private HttpURLConnection connection(String address, Map<String, String> headers)
+    private HttpURLConnection connection(String url, String page, Map<String, String> headers)
             throws IOException {
-        HttpURLConnection connection =
-                (HttpURLConnection) URI.create(address).toURL().openConnection();
-        if (connection instanceof HttpsURLConnection https) {
-            secure.ifPresent(https::setSSLSocketFactory);
-        }
+        HttpURLConnection connection = UnixUrl.request(url, page, secure);
         connection.setConnectTimeout((int) timeout.toMillis());
         connection.setReadTimeout((int) timeout.toMillis());
         connection.setInstanceFollowRedirects(false);

@@ -86,8 +86,8 @@ public final class AskedHashes implements PeerHashes {
             try {
                 byte[] answer =
                         json.isEmpty()
-                                ? requests.get(url + page, header)
-                                : requests.get(url + page, json, header);
+                                ? requests.get(url, page, header)
+                                : requests.get(url, page, json, header);
                 return reader.read(new String(answer, StandardCharsets.UTF_8));
             } catch (PeerRequests.Refused e) {
                 // A member of etcd has no page for the hash of its tree, which is no fault.

@@ -1,0 +1,63 @@
+package io.quorate.transport.link;
+
+import io.quorate.api.tls.ChannelSocket;
+import io.quorate.api.tls.UnixUrl;
+import io.quorate.spi.transport.TransportException;
+
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.StandardProtocolFamily;
+import java.net.URI;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Files;
+
+/** A socket of the file system that accepts connections, and whose file goes with it. */
+final class UnixServerSocket extends ServerSocket {
+    private final UnixUrl url;
+    private final ServerSocketChannel channel =
+            ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+
+    private UnixServerSocket(UnixUrl url) throws IOException {
+        this.url = url;
+        try {
+            // As etcd, this takes the place of what an earlier process has left there.
+            Files.deleteIfExists(url.file());
+            channel.bind(UnixDomainSocketAddress.of(url.file()));
+        } catch (IOException e) {
+            channel.close();
+            throw e;
+        }
+    }
+
+    /**
+     * @throws TransportException when it cannot be bound
+     */
+    static UnixServerSocket at(URI url) {
+        try {
+            return new UnixServerSocket(
+                    UnixUrl.of(url.toString())
+                            .orElseThrow(() -> new IOException("it names no file")));
+        } catch (IOException e) {
+            throw new TransportException(
+                    "cannot listen for peers on " + url + ": " + e.getMessage(), e);
+        }
+    }
+
+    boolean secure() {
+        return url.secure();
+    }
+
+    @Override
+    public Socket accept() throws IOException {
+        return new ChannelSocket(channel.accept());
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (!channel.isOpen()) return;
+        channel.close();
+        Files.deleteIfExists(url.file());
+    }
+}
