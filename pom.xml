@@ -859,6 +859,8 @@
         <module>transports/hazelcast</module>
         <module>engine/checker</module>
         <module>engine/simulator</module>
+        <module>distribution/embedded</module>
+        <module>distribution/embedded-junit</module>
         <module>distribution/benchmarks</module>
         <module>distribution/microbenchmarks</module>
         <module>distribution/checks</module>

@@ -88,7 +88,7 @@ public final class Gateway implements HttpCalls {
                 new ScheduledThreadPoolExecutor(
                         1, Thread.ofPlatform().daemon().name("json-timer").factory());
         timer.setRemoveOnCancelPolicy(true);
-        timer.setKeepAliveTime(1, TimeUnit.MINUTES);
+        timer.setKeepAliveTime(1, TimeUnit.SECONDS);
         timer.allowCoreThreadTimeOut(true);
         return timer;
     }

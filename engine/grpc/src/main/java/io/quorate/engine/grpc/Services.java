@@ -81,7 +81,7 @@ public final class Services {
                 new ScheduledThreadPoolExecutor(
                         1, Thread.ofPlatform().daemon().name("services-timer").factory());
         timer.setRemoveOnCancelPolicy(true);
-        timer.setKeepAliveTime(1, TimeUnit.MINUTES);
+        timer.setKeepAliveTime(1, TimeUnit.SECONDS);
         timer.allowCoreThreadTimeOut(true);
         return timer;
     }

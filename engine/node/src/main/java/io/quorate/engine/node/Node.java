@@ -46,6 +46,7 @@ public final class Node implements AutoCloseable {
     private final Ticker.Handle ticks;
     private final Chores chores;
     private final AtomicBoolean closed = new AtomicBoolean();
+    private volatile boolean handsOver = true;
     // Born by run(), before anybody has the node.
     private Workers.Worker applyWorker;
     private Workers.Worker raftWorker;
@@ -471,6 +472,11 @@ public final class Node implements AutoCloseable {
         parts.shutdown.fail(cause);
     }
 
+    /** Lets {@link #close} name no heir, and wait for none: for a member whose peers stop too. */
+    public void forgoHandover() {
+        handsOver = false;
+    }
+
     /**
      * The member has failed: nobody waits for an answer any more, and the loops end by themselves.
      */
@@ -496,7 +502,7 @@ public final class Node implements AutoCloseable {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
-        if (!parts.shutdown.hasBegun() && !parts.shutdown.isByRemoval()) {
+        if (handsOver && !parts.shutdown.hasBegun() && !parts.shutdown.isByRemoval()) {
             parts.handover.onStop();
         }
         parts.shutdown.begin();
