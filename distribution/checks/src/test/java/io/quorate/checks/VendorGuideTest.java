@@ -34,10 +34,21 @@ import java.util.stream.Stream;
  * -Dvendor.kit=RocksReopenTest} runs one group of the kit instead of all.
  */
 class VendorGuideTest {
-    private static final Pattern COMMANDS =
+    static final Pattern COMMANDS =
             Pattern.compile("^```sh\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
     private static final List<String> INSTALLED =
-            List.of("api/text", "spi/plugin", "spi/storage", "spi/storage-tck", "backends/file");
+            List.of(
+                    "api/text",
+                    "spi/plugin",
+                    "spi/storage",
+                    "spi/storage-tck",
+                    "backends/file",
+                    "api/tls",
+                    "spi/discovery",
+                    "spi/discovery-tck",
+                    "spi/transport",
+                    "spi/transport-tck",
+                    "transports/link");
     private static final String KIT = System.getProperty("vendor.kit", "*");
     private static final long SECONDS_MAX = Long.getLong("vendor.seconds", 1800);
     private static final String VERSION = System.getProperty("quorate.version", "");
@@ -125,7 +136,7 @@ class VendorGuideTest {
                         .collect(Collectors.joining("\n"));
     }
 
-    private static Map<String, String> environment(Path folder) throws IOException {
+    static Map<String, String> environment(Path folder) throws IOException {
         String client = "http://127.0.0.1:" + Member.freePort();
         String peer = "http://127.0.0.1:" + Member.freePort();
         Path maven = Path.of(System.getProperty("maven.home", ""), "bin");
@@ -190,7 +201,7 @@ class VendorGuideTest {
         Files.copy(file, target.resolve(name));
     }
 
-    private static String run(String script, Path folder, Map<String, String> environment)
+    static String run(String script, Path folder, Map<String, String> environment)
             throws IOException, InterruptedException {
         Path output = folder.resolve("output");
         ProcessBuilder builder = new ProcessBuilder("sh", "-c", script);

@@ -27,10 +27,14 @@ abstract class DiskContract {
     protected abstract StorageProvider provider();
 
     /** Settings that make files of the log small. */
-    protected abstract Map<String, String> smallLogFiles();
+    protected Map<String, String> smallLogFiles() {
+        return Map.of();
+    }
 
     /** Settings that make files of the state small. */
-    protected abstract Map<String, String> smallStateFiles();
+    protected Map<String, String> smallStateFiles() {
+        return Map.of();
+    }
 
     final StorageTesting logEnv(SimulatedDisk disk) {
         return StorageTesting.env(DIRECTORY).on(disk).with(smallLogFiles());

@@ -3,6 +3,8 @@ package io.quorate.spi.storage.tck;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.Cursor;
@@ -12,6 +14,7 @@ import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.WriteBatch;
 
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,6 +46,12 @@ public abstract class InstallContract {
     /** Settings that fit a heap of {@value #HEAP_MIB} MiB. */
     protected Map<String, String> smallHeap() {
         return Map.of();
+    }
+
+    @BeforeEach
+    final void needsAStateOutsideTheHeap() {
+        assumeTrue(provider().parts().contains(StorageProvider.Part.STATE), "holds no state");
+        assumeFalse(provider().capabilities().stateInHeap(), "holds its state in the heap");
     }
 
     private static long values() {

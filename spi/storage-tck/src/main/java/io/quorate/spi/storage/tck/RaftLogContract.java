@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.Identity;
@@ -46,12 +47,13 @@ public abstract class RaftLogContract {
 
     @BeforeEach
     void openLog() {
+        assumeTrue(provider().parts().contains(StorageProvider.Part.LOG), "holds no log");
         log = provider().openLog(StorageTesting.env(directory).with(smallFiles()));
     }
 
     @AfterEach
     void closeLog() {
-        log.close();
+        if (log != null) log.close();
     }
 
     static LogEntry entry(long index, long term, int bytes) {

@@ -44,10 +44,14 @@ public abstract class ReopenContract {
     protected abstract StorageProvider provider();
 
     /** Settings that make files of the log small. */
-    protected abstract Map<String, String> smallLogFiles();
+    protected Map<String, String> smallLogFiles() {
+        return Map.of();
+    }
 
     /** Settings that make files of the state small. */
-    protected abstract Map<String, String> smallStateFiles();
+    protected Map<String, String> smallStateFiles() {
+        return Map.of();
+    }
 
     private RaftLog openLog() {
         require(Part.LOG);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.Cursor;
@@ -58,12 +59,13 @@ public abstract class StateStoreContract {
 
     @BeforeEach
     void openStore() {
+        assumeTrue(provider().parts().contains(StorageProvider.Part.STATE), "holds no state");
         store = provider().openState(StorageTesting.env(directory).with(smallFiles()));
     }
 
     @AfterEach
     void closeStore() {
-        store.close();
+        if (store != null) store.close();
     }
 
     static byte[] bytes(String text) {

@@ -1,0 +1,134 @@
+package com.example.storage;
+
+import io.quorate.spi.storage.DirectoryLock;
+import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.StorageException;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The files of a state, numbered without gaps: a base holds all rows, and each delta behind it what
+ * has changed. A file is written as a draft, forced, and only then given its name; so after a crash
+ * it is whole or not there, and a bad checksum always means damage. Every access goes through
+ * {@link FileIo}, where the kit injects its faults. For one thread, but for {@link #bytes}.
+ */
+final class Journal {
+    private static final String BASE = ".base";
+    private static final String DELTA = ".delta";
+
+    private final FileIo io;
+    private final Path directory;
+    private long last;
+    private volatile long bytes;
+
+    /** A file that is on the disk and does not count yet. */
+    record Draft(Path path, long bytes) {}
+
+    Journal(FileIo io, Path directory) {
+        this.io = io;
+        this.directory = directory;
+    }
+
+    /** The size of the files that count. */
+    long bytes() {
+        return bytes;
+    }
+
+    /** Reads the state that the files hold. */
+    State replay() throws IOException {
+        List<Path> files = files();
+        long first =
+                files.stream()
+                        .filter(file -> file.toString().endsWith(BASE))
+                        .mapToLong(Journal::number)
+                        .max()
+                        .orElse(1);
+        State state = State.EMPTY;
+        long next = first;
+        long total = 0;
+        for (Path file : files) {
+            // A crash may have kept files from being deleted.
+            if (number(file) < first) continue;
+            if (number(file) != next++) throw corrupt("the file before " + file + " is missing");
+            ByteBuffer content = read(file);
+            total += content.limit();
+            state =
+                    state.with(
+                            Changes.decode(content)
+                                    .orElseThrow(() -> corrupt(file + " is damaged")));
+        }
+        last = next - 1;
+        bytes = total;
+        return state;
+    }
+
+    /** Adds changes, durably. */
+    void append(Changes changes) throws IOException {
+        Draft draft = draft("delta", changes);
+        publish(draft, DELTA);
+        bytes += draft.bytes();
+    }
+
+    /** Puts a whole state in the place of all files, durably. */
+    void replace(Draft base) throws IOException {
+        publish(base, BASE);
+        bytes = base.bytes();
+        for (Path file : files()) {
+            if (number(file) < last) io.delete(file);
+        }
+    }
+
+    Draft draft(String name, Changes changes) throws IOException {
+        ByteBuffer content = changes.encode();
+        Draft draft =
+                new Draft(directory.resolve(name + DirectoryLock.DRAFT_SUFFIX), content.limit());
+        discard(draft);
+        try (FileIo.Channel file = io.open(draft.path(), FileIo.Mode.CREATE_NEW)) {
+            file.write(content, 0);
+            file.force(true);
+        } catch (FileIo.OutOfSpace e) {
+            discard(draft);
+            throw e;
+        }
+        return draft;
+    }
+
+    void discard(Draft draft) throws IOException {
+        if (io.exists(draft.path())) io.delete(draft.path());
+    }
+
+    private void publish(Draft draft, String suffix) throws IOException {
+        io.rename(draft.path(), directory.resolve((last + 1) + suffix));
+        last++;
+        io.forceDirectory(directory);
+    }
+
+    private ByteBuffer read(Path path) throws IOException {
+        try (FileIo.Channel file = io.open(path, FileIo.Mode.READ)) {
+            ByteBuffer content = ByteBuffer.allocate(Math.toIntExact(file.size()));
+            while (content.hasRemaining() && file.read(content, content.position()) >= 0) continue;
+            return content.flip();
+        }
+    }
+
+    private List<Path> files() throws IOException {
+        return io.list(directory).stream()
+                .filter(file -> file.toString().endsWith(BASE) || file.toString().endsWith(DELTA))
+                .sorted(Comparator.comparingLong(Journal::number))
+                .toList();
+    }
+
+    private static long number(Path file) {
+        String name = file.getFileName().toString();
+        return Long.parseLong(name.substring(0, name.indexOf('.')));
+    }
+
+    private static StorageException corrupt(String what) {
+        return new StorageException.Corruption(
+                what + "; restore the member from its peers or from a backup", null);
+    }
+}

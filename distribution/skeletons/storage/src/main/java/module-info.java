@@ -1,0 +1,7 @@
+/** A storage plugin. */
+module com.example.storage {
+    requires io.quorate.spi.storage;
+
+    provides io.quorate.spi.storage.StorageProvider with
+            com.example.storage.HeapStorage;
+}
