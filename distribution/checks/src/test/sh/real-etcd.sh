@@ -6,9 +6,11 @@
 #
 # 3.4: Debian's packages, installed by apt-get when run as root. 3.7: built with Go, when there is
 # one, into ~/.cache/quorate. What cannot be had is said on standard error and left out.
+#
+# With a release as its argument, such as 3.5.37, it builds that server alone and prints its file.
 set -euo pipefail
 
-version=3.7.3
+version=${1:-3.7.3}
 cache=$HOME/.cache/quorate/etcd-$version
 
 install_34() {
@@ -48,6 +50,18 @@ build_37() {
 show() {
     if [ -x "$2" ]; then echo "$1=$2"; fi
 }
+
+if [ $# -gt 0 ]; then
+    if [ ! -x "$cache/etcd" ]; then
+        module=$(mktemp -d)
+        trap 'rm -rf "$module"' EXIT
+        go -C "$module" mod init real-etcd >&2
+        go -C "$module" get "go.etcd.io/etcd/server/v3@v$version" >&2
+        go -C "$module" build -o "$cache/etcd" go.etcd.io/etcd/server/v3 >&2
+    fi
+    echo "$cache/etcd"
+    exit
+fi
 
 install_34
 build_37

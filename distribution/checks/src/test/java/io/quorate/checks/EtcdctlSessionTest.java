@@ -290,7 +290,9 @@ final class EtcdctlSessionTest {
 
     private static String print(Exec.Outcome outcome, boolean own) {
         String errors = own ? Etcdctl.withoutInternals(outcome.err()) : outcome.err();
-        return "exit %d%n%s%n--- stderr%n%s".formatted(outcome.exit(), outcome.out(), errors);
+        String all = "exit %d%n%s%n--- stderr%n%s".formatted(outcome.exit(), outcome.out(), errors);
+        // The one command that only ours has.
+        return all.replaceAll("(?m)^\\h+(check )?migration\\h+Check whether members .*\\R", "");
     }
 
     /** An empty store, with two leases for a session that needs leases. */

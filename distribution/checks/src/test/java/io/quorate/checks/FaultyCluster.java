@@ -7,8 +7,10 @@ import io.quorate.api.proto.StatusResponse;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,12 +55,39 @@ final class FaultyCluster implements AutoCloseable {
             List<String> storage,
             Map<String, String> environment,
             String... flags) {
+        this(
+                members,
+                transport,
+                Collections.nCopies(storage.size(), Binaries.ours()),
+                storage,
+                environment,
+                flags);
+    }
+
+    /** A cluster with members of etcd's own: one member for each program. */
+    static FaultyCluster mixed(Members members, List<Path> programs, String... flags) {
+        return new FaultyCluster(
+                members,
+                "rafthttp",
+                programs,
+                Collections.nCopies(programs.size(), "file"),
+                Map.of(),
+                flags);
+    }
+
+    private FaultyCluster(
+            Members members,
+            String transport,
+            List<Path> programs,
+            List<String> storage,
+            Map<String, String> environment,
+            String... flags) {
         this.environment = environment;
         this.flags = flags;
         this.members = members;
         this.transport = transport;
         for (int i = 0; i < storage.size(); i++) {
-            places.add(new Place("n" + (i + 1), storage.get(i)));
+            places.add(new Place("n" + (i + 1), programs.get(i), storage.get(i)));
         }
         String initial = places.stream().map(Place::named).collect(Collectors.joining(","));
         places.forEach(place -> place.process = create(place, initial, "new"));
@@ -75,7 +104,7 @@ final class FaultyCluster implements AutoCloseable {
         Member member =
                 members.create(
                         place.name,
-                        Binaries.ours(),
+                        place.program,
                         "--name=" + place.name,
                         "--listen-client-urls=" + clients,
                         "--advertise-client-urls=" + clients,
@@ -83,12 +112,20 @@ final class FaultyCluster implements AutoCloseable {
                         "--initial-advertise-peer-urls=" + place.peerUrl(),
                         "--initial-cluster=" + initial,
                         "--initial-cluster-state=" + state,
-                        "--transport=" + transport,
-                        "--storage-log=" + place.storage,
-                        "--storage-state=" + place.storage,
                         // So that members that come back get snapshots too.
-                        "--snapshot-count=400",
-                        "--snapshot-catchup-entries=100");
+                        "--snapshot-count=400");
+        if (place.program.equals(Binaries.ours())) {
+            member.also(
+                    "--transport=" + transport,
+                    "--storage-log=" + place.storage,
+                    "--storage-state=" + place.storage,
+                    "--snapshot-catchup-entries=100");
+        } else {
+            String release =
+                    Exec.run(List.of(place.program.toString(), "--version"), Map.of(), "").out();
+            String prefix = release.contains("Version: 3.5.") ? "--experimental-" : "--";
+            member.also(prefix + "snapshot-catchup-entries=100");
+        }
         environment.forEach(member::with);
         return member.also(flags);
     }
@@ -96,6 +133,7 @@ final class FaultyCluster implements AutoCloseable {
     /** Where a member runs: its name and its ports, which a new one in its place has again. */
     final class Place {
         final String name;
+        private final Path program;
         private final String storage;
         private final int clientPort = Member.freePort();
         private final int peerPort = Member.freePort();
@@ -103,12 +141,17 @@ final class FaultyCluster implements AutoCloseable {
         private Member process;
         private boolean removed;
 
-        private Place(String name, String storage) {
+        private Place(String name, Path program, String storage) {
+            this.program = program;
             this.name = name;
             this.storage = storage;
             this.relayPort =
                     links.relay(
                             name, peerPort, () -> process.isAlive() ? process.pid() : NO_PROCESS);
+        }
+
+        Member process() {
+            return process;
         }
 
         String endpoint() {

@@ -64,6 +64,7 @@ final class CheckCommands {
                 "commands for checking properties of the etcd cluster. Use `etcdctl check --help`"
                         + " to see subcommands",
                 "commands for checking properties of the etcd cluster",
+                MigrationCheck.command(),
                 Command.leaf(
                         "perf [options]",
                         "Check the performance of the etcd cluster",
