@@ -1,5 +1,6 @@
 package io.quorate.engine.server;
 
+import io.quorate.engine.state.Keyspaces;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -84,7 +85,7 @@ final class EtcdSnapshotsTest {
         assertEquals(sender.members(), receiver.members());
         assertEquals(Optional.of(version), receiver.clusterVersion());
         assertTrue(receiver.isRemovedMember(3));
-        assertNotNull(receiver.meta(Rules.ROW));
+        try (ReadView stored = receiver.view()) { assertNotNull(stored.get(Keyspaces.META, Rules.ROW.getBytes(StandardCharsets.UTF_8))); }
         assertFalse(Files.exists(folder.resolve("incoming.db")));
     }
 

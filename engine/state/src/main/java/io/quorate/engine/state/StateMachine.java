@@ -1,5 +1,6 @@
 package io.quorate.engine.state;
 
+import io.quorate.spi.storage.IoThread;
 import io.quorate.engine.tree.Tree;
 import io.quorate.engine.tree.TreeCommand;
 import io.quorate.spi.storage.Applied;
@@ -600,6 +601,8 @@ public final class StateMachine implements AutoCloseable {
             install.commit();
             reload();
         });
+        // Etcd's snapshot lacks the rules, and a start without them would replay by our own.
+        if (rules.amongEtcd()) IoThread.await(commit(StateStore.Durability.FORCE));
     }
 
     private void reload() {
