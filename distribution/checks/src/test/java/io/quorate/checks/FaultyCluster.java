@@ -86,6 +86,7 @@ final class FaultyCluster implements AutoCloseable {
         this.flags = flags;
         this.members = members;
         this.transport = transport;
+        if (transport.equals("rafthttp")) links.noDelay();
         for (int i = 0; i < storage.size(); i++) {
             places.add(new Place("n" + (i + 1), programs.get(i), storage.get(i)));
         }

@@ -1,6 +1,5 @@
 package io.quorate.checks;
 
-import java.util.regex.Pattern;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -28,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 
 /**
  * Members of etcd and of ours as one cluster under random requests. In each round one is killed,
@@ -109,7 +109,7 @@ final class MixedLifeTest {
     /** One round does it, unless the lead moves meanwhile. */
     private void catchesUpBySnapshot(Place victim, Place leader) {
         String from = Long.toHexString(id(leader));
-Pattern received = Pattern.compile("received (and saved )?database snapshot.*" + from);
+        Pattern received = Pattern.compile("received (and saved )?database snapshot.*" + from);
         for (int attempt = 0; attempt < 10; attempt++) {
             lead(leader);
             round(Fault.KILL, victim);

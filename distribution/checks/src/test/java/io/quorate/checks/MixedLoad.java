@@ -1,9 +1,9 @@
 package io.quorate.checks;
 
 import com.google.protobuf.ByteString;
-import io.grpc.MethodDescriptor;
 import com.google.protobuf.Message;
 
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;

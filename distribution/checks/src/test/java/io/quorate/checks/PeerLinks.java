@@ -39,6 +39,8 @@ final class PeerLinks implements AutoCloseable {
 
     private final Map<Link, Rate> rates = new ConcurrentHashMap<>();
 
+    private volatile boolean noDelay;
+
     // Guarded by the monitor.
     private final Set<Link> silent = new HashSet<>();
 
@@ -63,6 +65,11 @@ final class PeerLinks implements AutoCloseable {
     synchronized void silence(String one, String other) {
         silent.add(new Link(one, other));
         silent.add(new Link(other, one));
+    }
+
+    /** Later connections pass small writes on at once; a one-way stream would wait for each ACK. */
+    void noDelay() {
+        noDelay = true;
     }
 
     synchronized void mend() {
@@ -153,6 +160,7 @@ final class PeerLinks implements AutoCloseable {
     private void pump(Socket source, Socket sink, Link link) {
         byte[] buffer = new byte[BUFFER_BYTES];
         try {
+            sink.setTcpNoDelay(noDelay);
             InputStream in = source.getInputStream();
             OutputStream out = sink.getOutputStream();
             for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {

@@ -1,6 +1,5 @@
 package io.quorate.engine.server;
 
-import io.quorate.engine.state.Keyspaces;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -11,6 +10,7 @@ import io.quorate.engine.raft.ConfState;
 import io.quorate.engine.raft.Snapshot;
 import io.quorate.engine.state.Command;
 import io.quorate.engine.state.EtcdPeers;
+import io.quorate.engine.state.Keyspaces;
 import io.quorate.engine.state.Member;
 import io.quorate.engine.state.Rules;
 import io.quorate.engine.state.StateMachine;
@@ -85,7 +85,9 @@ final class EtcdSnapshotsTest {
         assertEquals(sender.members(), receiver.members());
         assertEquals(Optional.of(version), receiver.clusterVersion());
         assertTrue(receiver.isRemovedMember(3));
-        try (ReadView stored = receiver.view()) { assertNotNull(stored.get(Keyspaces.META, Rules.ROW.getBytes(StandardCharsets.UTF_8))); }
+        try (ReadView stored = receiver.view()) {
+            assertNotNull(stored.get(Keyspaces.META, Rules.ROW.getBytes(StandardCharsets.UTF_8)));
+        }
         assertFalse(Files.exists(folder.resolve("incoming.db")));
     }
 

@@ -1,10 +1,10 @@
 package io.quorate.engine.state;
 
-import io.quorate.spi.storage.IoThread;
 import io.quorate.engine.tree.Tree;
 import io.quorate.engine.tree.TreeCommand;
 import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.Install;
+import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.WriteBatch;
