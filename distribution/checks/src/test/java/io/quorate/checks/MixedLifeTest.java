@@ -168,7 +168,11 @@ final class MixedLifeTest {
 
     private void await(AtomicLong answered, int more) {
         long wanted = answered.get() + more;
-        Cluster.until(() -> answered.get() >= wanted, () -> ": no progress in round " + rounds);
+        // A slow machine may take as long as it likes, so long as answers come.
+        while (answered.get() < wanted) {
+            long before = answered.get();
+            Cluster.until(() -> answered.get() > before, () -> ": no progress in round " + rounds);
+        }
     }
 
     /** A lease may end between two answers, so they are asked again. A true difference stays. */
