@@ -44,6 +44,7 @@
     <module>engine/grpc</module>
     <module>engine/pages</module>
     <module>engine/front</module>
+    <module>engine/console</module>
     <module>engine/v2</module>
     <module>engine/server</module>
     <module>backends/memory</module>
@@ -79,6 +80,10 @@
     <protobuf.version>4.36.2</protobuf.version>
     <jersey.version>4.0.2</jersey.version>
     <jakarta.inject.version>2.0.1.MR</jakarta.inject.version>
+    <!-- The console in the browser: htm with the Preact that it bundles, and charts. Selenium drives its tests. -->
+    <htm.version>3.1.1</htm.version>
+    <uplot.version>1.6.30</uplot.version>
+    <selenium.version>4.53.0</selenium.version>
     <snakeyaml.version>3.2</snakeyaml.version>
     <spring.security.version>7.1.1</spring.security.version>
     <hazelcast.version>5.7.0</hazelcast.version>
@@ -157,6 +162,21 @@
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
         <version>${guava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.mvnpm</groupId>
+        <artifactId>htm</artifactId>
+        <version>${htm.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>uplot</artifactId>
+        <version>${uplot.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.seleniumhq.selenium</groupId>
+        <artifactId>selenium-chrome-driver</artifactId>
+        <version>${selenium.version}</version>
       </dependency>
       <!-- Two companions of the interop client whose later versions are not published. -->
       <dependency>
@@ -591,6 +611,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-engine-front</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-console</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

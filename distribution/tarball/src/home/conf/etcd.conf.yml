@@ -27,6 +27,9 @@ snapshot-count: 10000
 heartbeat-interval: 100
 election-timeout: 1000
 
+# Pages for people at /console. In production switch them on only with TLS, users and roles.
+enable-console: false
+
 log-level: info
 log-format: json
 log-outputs: [default]

@@ -75,6 +75,22 @@ final class Binaries {
         return reference("etcdctl 3.4", "real.etcdctl34", "ETCDCTL34", Path.of("/usr/bin/etcdctl"));
     }
 
+    /** The browser that the console is tried in. */
+    static Path chromium() {
+        return reference(
+                "Chromium", "chromium", "CHROMIUM", Path.of("/usr/bin/chromium"), "chromium.sh");
+    }
+
+    /** What drives that browser. */
+    static Path chromedriver() {
+        return reference(
+                "chromedriver",
+                "chromedriver",
+                "CHROMEDRIVER",
+                Path.of("/usr/bin/chromedriver"),
+                "chromium.sh");
+    }
+
     /** Prometheus' own judge of pages of metrics. */
     static Path promtool() {
         return reference(

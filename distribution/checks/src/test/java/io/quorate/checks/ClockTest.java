@@ -41,6 +41,8 @@ final class ClockTest {
                     // A life ends at a time of day that goes through the log: keys of the v2 API.
                     "io/quorate/engine/v2/V2Api",
                     "io/quorate/engine/server/KeyTransformer",
+                    // The console compares the clocks of members, and writes to the audit log.
+                    "io/quorate/engine/console/Console",
                     // Certificates are valid by the calendar.
                     "io/quorate/api/tls/Trust",
                     "io/quorate/api/tls/SelfSigned");

@@ -109,7 +109,8 @@ record Flag(
         UNSAFE("Unsafe feature"),
         OLDER("Of etcd 3.6 and older"),
         STORAGE("Storage and plugins (Quorate)"),
-        CALLS("Audit log and limits (Quorate)");
+        CALLS("Audit log and limits (Quorate)"),
+        CONSOLE("Console (Quorate)");
 
         final String title;
 

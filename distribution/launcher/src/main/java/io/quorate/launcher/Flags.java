@@ -24,7 +24,8 @@ final class Flags {
                             FeatureFlags.ALL,
                             RetiredFlags.KEPT,
                             PluginFlags.ALL,
-                            CallFlags.ALL)
+                            CallFlags.ALL,
+                            List.of(FrontEndChoice.CONSOLE))
                     .flatMap(List::stream)
                     .toList();
 

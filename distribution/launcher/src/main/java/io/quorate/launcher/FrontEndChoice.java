@@ -9,7 +9,18 @@ import java.util.Set;
 
 /** Which front ends the flags ask for, and what those may show of the flags. */
 final class FrontEndChoice {
-    private static final List<String> NAMES = List.of("v2");
+    static final Flag CONSOLE =
+            Flag.of(
+                    "enable-console",
+                    Flag.Section.CONSOLE,
+                    Flag.Type.BOOL,
+                    "true",
+                    "",
+                    Flag.Support.WORKS,
+                    "Serves the console for browsers, at /console.",
+                    "Off in the sample configuration.");
+
+    private static final List<String> NAMES = List.of("console", "v2");
 
     /** Their values let a stranger into a new cluster. The log has them; a page must not. */
     private static final Set<String> TOKENS =

@@ -37,6 +37,7 @@ final class Launcher {
     private static final Map<String, String> REGISTRY_DEFAULTS =
             Map.of(
                     "name", "discovery",
+                    "enable-console", "false",
                     "discovery-service-path", "/",
                     "listen-client-urls", "http://0.0.0.0:8087",
                     "listen-peer-urls", "http://localhost:8088",

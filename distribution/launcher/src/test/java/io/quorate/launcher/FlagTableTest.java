@@ -146,6 +146,7 @@ class FlagTableTest {
             boolean own =
                     flag.section() == Section.STORAGE
                             || flag.section() == Section.CALLS
+                            || flag.section() == Section.CONSOLE
                             || flag.section() == Section.OLDER
                             || flag.name().equals("version");
             if (!own) ours.add(flag.name());

@@ -15,7 +15,8 @@ import java.util.function.Supplier;
  *
  * @param oversight is to be told of calls, and limits them
  * @param v3 makes a JSON gateway to the v3 API, whether or not clients have one; its calls are
- *     checked, audited and limited as all others
+ *     checked, audited and limited as all others, and their user is that of the token, never that
+ *     of a certificate
  * @param bcryptCost of passwords that are set
  * @param certificateUser the user that a client's certificate names; empty where it names none
  * @param installation looks up how the member is set up

@@ -8,12 +8,14 @@ import java.util.Set;
 /**
  * How a member is set up. It holds no secrets.
  *
+ * @param quotaBytes of the state; negative for no quota
  * @param hostNames by which the configuration says that clients reach the member, without ports
  * @param plugins all that are installed
  * @param changedFlags the values that differ from their default, by the name of the flag
  */
 public record Installation(
         Path dataDir,
+        long quotaBytes,
         Set<String> hostNames,
         List<Plugin> plugins,
         Map<String, String> changedFlags) {

@@ -54,6 +54,12 @@ public final class MetricRegistry {
         }
     }
 
+    /** Writes one family as {@link #text(Appendable)} does; nothing while there is none. */
+    public void text(String name, Appendable out) throws IOException {
+        Family family = families.get(name);
+        if (family != null) PrometheusText.write(family, out);
+    }
+
     private Series series(String name, String help, Type type, Series fresh, String[] labels) {
         Series known = family(name, help, type).series.putIfAbsent(key(labels), fresh);
         return known == null ? fresh : known;

@@ -5,6 +5,7 @@ import static java.lang.System.Logger.Level.INFO;
 import io.quorate.api.text.LogFields;
 import io.quorate.engine.metrics.MetricRegistry;
 import io.quorate.engine.node.members.Bootstrap;
+import io.quorate.engine.node.members.PeerRequests;
 import io.quorate.engine.node.upkeep.Chores;
 import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.state.Alarm;
@@ -20,8 +21,10 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -369,6 +372,18 @@ public final class Node implements AutoCloseable {
      */
     public void defragment() {
         parts.maintenance.defragment();
+    }
+
+    /**
+     * Gets a page of another member's peer address, with this member's peer certificate. Blocks.
+     *
+     * @param page with a slash in front
+     * @param timeout for the connection and for each part of the answer
+     * @throws IOException when there is no answer, or another than 200
+     */
+    public byte[] askPeer(String url, String page, Duration timeout) throws IOException {
+        return new PeerRequests(timeout, cluster.network().flatMap(Network::secureSockets))
+                .get(url, page, Map.of("X-Etcd-Cluster-ID", Long.toHexString(clusterId())));
     }
 
     /** A picture of this replica. */

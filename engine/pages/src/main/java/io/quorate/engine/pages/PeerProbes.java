@@ -10,6 +10,7 @@ import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.listener.PlainAnswers;
 import io.quorate.api.text.JsonReader;
+import io.quorate.api.text.JsonWriter;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.state.EtcdException;
 import io.quorate.engine.state.KvHash;
@@ -52,6 +53,7 @@ final class PeerProbes implements HttpService {
     public void routing(HttpRules rules) {
         rules.any("/raft/probing", this::probing);
         rules.any("/downgrade/enabled", PlainAnswers.getOnly(this::downgrade));
+        rules.any("/members/progress", PlainAnswers.getOnly(this::progress));
         rules.any("/members/hashkv", PlainAnswers.getOnly(this::hash));
         rules.any("/members/hashv2", PlainAnswers.getOnly(this::treeHash));
     }
@@ -60,6 +62,19 @@ final class PeerProbes implements HttpService {
         String now = DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(OffsetDateTime.now(clock));
         response.header(PlainAnswers.PLAIN);
         PlainAnswers.send(request, response, "{\"OK\":true,\"Now\":\"" + now + "\"}\n");
+    }
+
+    /** How far this member is, and what time it has, for the console of another one. */
+    private void progress(ServerRequest request, ServerResponse response) {
+        if (isOfAnotherCluster(request, response)) return;
+        JsonWriter json = JsonWriter.plain().beginObject();
+        json.name("term").value(node.term());
+        json.name("committed").value(node.committedIndex());
+        json.name("applied").value(node.appliedIndex());
+        json.name("bytes").value(node.state().sizeOnDisk());
+        json.name("millis").value(clock.millis());
+        response.header(PlainAnswers.JSON);
+        PlainAnswers.send(request, response, json.endObject().toString());
     }
 
     private void downgrade(ServerRequest request, ServerResponse response) {

@@ -82,6 +82,7 @@ final class ChosenFrontEnds {
         for (MemberUrl url : config.addresses().advertiseClient()) names.add(url.host());
         return new Installation(
                 config.dataDir(),
+                config.upkeep().effectiveQuotaBytes(),
                 Set.copyOf(names),
                 plugins.listed().stream().map(ChosenFrontEnds::shown).toList(),
                 config.web().frontEnds().changedFlags());

@@ -151,7 +151,7 @@ final class ClientListeners implements AutoCloseable {
                 node,
                 metrics,
                 oversight,
-                this::gateway,
+                () -> new Gateway(services, messageBytesMax(config.limits()), request -> false),
                 config.auth().bcryptCost(),
                 certificateUser(),
                 frontEnds::installation);

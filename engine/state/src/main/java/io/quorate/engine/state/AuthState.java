@@ -129,7 +129,8 @@ public final class AuthState {
         }
     }
 
-    boolean mayAll(Caller caller) {
+    /** Whether auth is off, or the caller has the role root. */
+    public boolean mayAll(Caller caller) {
         if (!enabled) return true;
         User user = users.get(caller.user());
         return user != null && user.isRoot();
@@ -143,6 +144,36 @@ public final class AuthState {
     public boolean hasRole(String user, String role) {
         User known = users.get(user);
         return known != null && known.roles().contains(role);
+    }
+
+    /** The keys that a caller may read, in order; the spans neither overlap nor touch. */
+    public List<KeySpan> readable(Caller caller) {
+        if (mayAll(caller)) return List.of(KeySpan.ALL);
+        return user(caller.user()).map(user -> rights(user).readable.spans()).orElse(List.of());
+    }
+
+    /** The roles of a user; none for one that is not there. */
+    public List<String> rolesOf(String user) {
+        return user(user).map(User::roles).orElse(List.of());
+    }
+
+    /** What a role allows. The role root allows all, whether or not it was added. */
+    public List<Permission> permissionsOf(String role) {
+        if (role.equals(User.ROOT)) return EVERYTHING;
+        return role(role).map(Role::permissions).orElse(List.of());
+    }
+
+    /** The roles by which a user may write a key, or read it, while auth is on. */
+    public List<String> rolesAllowing(String user, byte[] key, boolean write) {
+        return rolesOf(user).stream().filter(role -> allows(role, key, write)).toList();
+    }
+
+    private boolean allows(String role, byte[] key, boolean write) {
+        List<Permission> fitting =
+                permissionsOf(role).stream()
+                        .filter(write ? Permission::allowsWrites : Permission::allowsReads)
+                        .toList();
+        return new KeyRanges(fitting).contain(key, ONE_KEY);
     }
 
     private Rights rights(User user) {
@@ -173,11 +204,13 @@ public final class AuthState {
         return roles;
     }
 
-    List<String> userNames() {
+    /** The names of all users, in the order of their bytes. */
+    public List<String> userNames() {
         return sorted(users);
     }
 
-    List<String> roleNames() {
+    /** The names of all roles, in the order of their bytes. */
+    public List<String> roleNames() {
         return sorted(roles);
     }
 

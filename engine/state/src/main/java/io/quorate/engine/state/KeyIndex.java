@@ -213,6 +213,19 @@ final class KeyIndex {
         return true;
     }
 
+    /** The live key that has {@code rank} live keys below it; there must be one. */
+    static IndexEntry select(Node node, int rank) {
+        while (node instanceof Inner inner) {
+            int child = 0;
+            while (rank >= inner.children[child].live) rank -= inner.children[child++].live;
+            node = inner.children[child];
+        }
+        Leaf leaf = (Leaf) node;
+        int at = 0;
+        while (rank >= leaf.entries[at].live()) rank -= leaf.entries[at++].live();
+        return leaf.entries[at];
+    }
+
     /** Live keys below {@code key}. */
     private static int rank(Node node, byte[] key) {
         int rank = 0;

@@ -47,6 +47,13 @@ final class KeyRanges {
         return compareEnds(to, candidate.getValue()) <= 0;
     }
 
+    /** The ranges in their order. */
+    List<KeySpan> spans() {
+        return ranges.entrySet().stream()
+                .map(range -> new KeySpan(range.getKey(), range.getValue()))
+                .toList();
+    }
+
     /** Null is after every key. */
     private static int compareEnds(byte[] a, byte[] b) {
         if (a == null || b == null) return Boolean.compare(a == null, b == null);

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * The replicated state: keys over a {@link StateStore}.
@@ -329,6 +330,15 @@ public final class StateMachine implements AutoCloseable {
      */
     public RangeResult range(RangeQuery query, BooleanSupplier abandoned) {
         return read((state, rows) -> new Reading(state, rows).range(query), abandoned);
+    }
+
+    /**
+     * Answers a question from the index at the applied state.
+     *
+     * @param question is asked anew when a compaction or a snapshot overtakes it
+     */
+    public <T> T scan(Function<KeyScan, T> question) {
+        return read((state, rows) -> question.apply(new KeyScan(state, rows)));
     }
 
     /** One piece of a range that is read piece by piece: its count is that of the piece. */

@@ -1,0 +1,43 @@
+// The forms in which a value can be read. Each gives a text, or null for a value that is not of that form.
+import { kubernetes } from './kubernetes.js';
+import { hex, toText } from './text.js';
+
+const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:]+/g;
+const INDENT_MAX = 32;
+
+/** Indents token by token: parsing and printing would round large numbers and reorder names. */
+function json(bytes) {
+  const text = toText(bytes) ?? '';
+  if (!/^\s*[{[]/.test(text)) return null;
+  try {
+    JSON.parse(text);
+  } catch {
+    return null;
+  }
+  let depth = 0;
+  const line = step => '\n' + '  '.repeat(Math.min(INDENT_MAX, (depth += step)));
+  return text.match(JSON_TOKEN).map(token => {
+    if (token === '{' || token === '[') return token + line(1);
+    if (token === '}' || token === ']') return line(-1) + token;
+    return token === ',' ? token + line(0) : token === ':' ? ': ' : token;
+  }).join('');
+}
+
+export const toHex = bytes => Array.from(bytes, hex).join(' ');
+
+export function fromHex(text) {
+  const digits = text.replace(/\s/g, '');
+  if (digits.length % 2 || /[^\da-f]/i.test(digits)) throw new Error('Write each byte as two hex digits, such as 0a ff.');
+  return digits.replace(/../g, pair => String.fromCharCode(parseInt(pair, 16)));
+}
+
+function hexDump(bytes) {
+  const line = (row, i) => `${(i * 16).toString(16).padStart(6, '0')}  ${toHex(row).padEnd(47)}  ${row.replace(/[^ -~]/g, '·')}`;
+  return (bytes.match(/[^]{1,16}/g) ?? []).map(line).join('\n');
+}
+
+export const FORMATS = { Kubernetes: kubernetes, JSON: json, Text: toText, Hex: hexDump };
+
+/** The names of the forms that all of some values have, the most telling first. */
+export const formatsOf = (...values) =>
+  Object.keys(FORMATS).filter(name => name === 'Hex' || values.every(value => FORMATS[name](value) !== null));

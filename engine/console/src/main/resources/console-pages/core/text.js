@@ -1,0 +1,51 @@
+// Bytes and numbers for people. Keys and values are "bytes" everywhere: strings with one character for each byte, as atob makes them.
+const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+const NUMBERS = new Intl.NumberFormat('en');
+const ROUNDED = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 });
+
+export const hex = character => character.codePointAt(0).toString(16).padStart(2, '0');
+export const fromText = text => Array.from(new TextEncoder().encode(text), b => String.fromCharCode(b)).join('');
+
+export function toArray(bytes) {
+  const array = new Uint8Array(bytes.length);
+  for (let i = 0; i < bytes.length; i++) array[i] = bytes.charCodeAt(i);
+  return array;
+}
+
+/** The text of bytes; null when they are not UTF-8, or have control characters. */
+export function toText(bytes) {
+  try {
+    return /[\0-\x08\x0e-\x1f]/.test(bytes) ? null : UTF8.decode(toArray(bytes));
+  } catch {
+    return null;
+  }
+}
+
+/** Any bytes in one line. What is invisible, or would turn the text around, is spelled out. */
+export function show(bytes) {
+  const text = toText(bytes);
+  if (text === null) return bytes.replace(/[^ -~]/g, c => `\\x${hex(c)}`);
+  return text.replaceAll('\n', '\\n').replace(/\p{C}/gu, c => `\\u{${hex(c)}}`);
+}
+
+/** The range end of all keys with a prefix. */
+export function prefixEnd(prefix) {
+  const stem = prefix.replace(/\xff+$/, '');
+  return stem ? stem.slice(0, -1) + String.fromCharCode(stem.charCodeAt(stem.length - 1) + 1) : '\0';
+}
+
+export const number = n => NUMBERS.format(n);
+export const rounded = n => ROUNDED.format(n);
+export const counted = (n, noun) => `${number(n)} ${noun}${n === 1 ? '' : 's'}`;
+export const timeOfDay = date => date.toTimeString().slice(0, 8);
+
+export function size(bytes) {
+  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return power ? `${rounded(bytes / 1024 ** power)} ${'KMGT'[power - 1]}iB` : `${Math.round(bytes)} B`;
+}
+
+export function duration(seconds) {
+  if (seconds < 60) return `${seconds} s`;
+  const minutes = Math.floor(seconds / 60);
+  return minutes < 60 ? `${minutes} min ${seconds % 60} s` : `${number(Math.floor(minutes / 60))} h ${minutes % 60} min`;
+}
