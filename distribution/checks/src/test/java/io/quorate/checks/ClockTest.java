@@ -35,9 +35,12 @@ final class ClockTest {
                     // The time stands in each line.
                     "io/quorate/launcher/Log",
                     "io/quorate/gateway/Diary",
+                    // Rotated audit logs have the time in their name.
+                    "io/quorate/engine/server/CallOversight",
                     // A page tells it: /raft/probing.
                     "io/quorate/engine/pages/Rest",
                     "io/quorate/engine/pages/PeerProbes",
+                    "io/quorate/transport/rafthttp/Incoming",
                     // A life ends at a time of day that goes through the log: keys of the v2 API.
                     "io/quorate/engine/v2/V2Api",
                     "io/quorate/engine/server/KeyTransformer",
