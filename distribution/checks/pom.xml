@@ -91,11 +91,6 @@
       </exclusions>
     </dependency>
     <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-text</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <!-- The generated messages, to compare answers field by field. -->
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-proto</artifactId>
