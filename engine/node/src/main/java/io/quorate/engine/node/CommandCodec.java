@@ -46,6 +46,13 @@ final class CommandCodec {
     private static final Command.Target[] TARGETS = Command.Target.values();
     private static final Command.Relation[] RELATIONS = Command.Relation.values();
 
+    /**
+     * Messages within each other in an entry; a nested transaction takes two. Protobuf's own limit
+     * of 100 is too low: it lets in a request that is one deeper as an entry, and etcd by default
+     * logs 128 transactions within each other.
+     */
+    private static final int DEPTH_MAX = 512;
+
     private CommandCodec() {}
 
     /** What an entry asks for, and on whose behalf. */
@@ -167,7 +174,10 @@ final class CommandCodec {
     static Request decode(byte[] data, boolean amongEtcd) throws InvalidProtocolBufferException {
         Optional<Request> older = V2Entries.decode(data);
         if (older.isPresent()) return older.get();
-        InternalRaftRequest request = InternalRaftRequest.parseFrom(data);
+        CodedInputStream in = CodedInputStream.newInstance(data);
+        in.setRecursionLimit(DEPTH_MAX);
+        InternalRaftRequest request = InternalRaftRequest.parser().parseFrom(in);
+        in.checkLastTagWas(0);
         if (isQuestion(request)) return Request.WITHOUT_EFFECT;
         if (amongEtcd) AuthCodec.requireHashedPassword(request);
         RequestHeader header = request.getHeader();

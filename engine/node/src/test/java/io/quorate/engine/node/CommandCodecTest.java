@@ -1,5 +1,6 @@
 package io.quorate.engine.node;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -16,6 +17,7 @@ import io.quorate.engine.state.DowngradeInfo;
 import io.quorate.engine.state.Member;
 import io.quorate.engine.state.Permission;
 import io.quorate.engine.state.RangeQuery;
+import io.quorate.engine.state.RequestChecks;
 import io.quorate.engine.tree.TreeCommand;
 
 import org.junit.jupiter.api.Test;
@@ -56,6 +58,21 @@ class CommandCodecTest {
         assertEquals(0, request.getID());
         assertEquals("k", request.getPut().getKey().toStringUtf8());
         assertEquals("v", request.getPut().getValue().toStringUtf8());
+    }
+
+    @Test
+    void theDeepestTransactionThatMayBeProposedCanBeRead() throws Exception {
+        Command.Op put = new Command.PutOp(TestMember.putCommand("k", "v"));
+        var txn = new Command.Txn(List.of(), List.of(put), List.of());
+        for (int depth = 1; depth < RequestChecks.MAX_TXN_OPS; depth++) {
+            txn = new Command.Txn(List.of(), List.of(new Command.TxnOp(txn)), List.of());
+        }
+        RequestChecks.check(txn, RequestChecks.MAX_TXN_OPS);
+        byte[] data = CommandCodec.encode(7, txn, Caller.NOBODY);
+
+        Command back = CommandCodec.decode(data).command();
+
+        assertArrayEquals(data, CommandCodec.encode(7, back, Caller.NOBODY));
     }
 
     @Test
