@@ -44,6 +44,9 @@ import java.util.function.LongSupplier;
 final class Peers implements PeerSender, AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
+    /** Ids in {@link #logged}. Whatever reaches the peer port can name any number of them. */
+    private static final int LOGGED_MAX = 256;
+
     private final Identity identity;
     private final StateMachine state;
     private final Consumer<Event> raft;
@@ -369,6 +372,7 @@ final class Peers implements PeerSender, AutoCloseable {
         }
 
         private void once(long peer, String text, String error) {
+            if (logged.size() > LOGGED_MAX) logged.clear();
             if (text.equals(logged.put(peer, text))) {
                 return;
             }
