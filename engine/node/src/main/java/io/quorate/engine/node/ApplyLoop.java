@@ -378,9 +378,21 @@ final class ApplyLoop implements Loop {
      */
     static CommandCodec.Request decode(Entry entry, StateMachine state) {
         try {
-            return CommandCodec.decode(entry.data(), state.rules().amongEtcd());
+            return state.rules().amongEtcd()
+                    ? decodeAmongEtcd(entry.data(), state)
+                    : CommandCodec.decode(entry.data());
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
             throw unknown(entry, e);
+        }
+    }
+
+    private static CommandCodec.Request decodeAmongEtcd(byte[] data, StateMachine state)
+            throws InvalidProtocolBufferException {
+        try {
+            return CommandCodec.decode(data, true);
+        } catch (InvalidProtocolBufferException e) {
+            if (!UnreadableNames.changesNothing(data, state.auth())) throw e;
+            return CommandCodec.Request.WITHOUT_EFFECT;
         }
     }
 

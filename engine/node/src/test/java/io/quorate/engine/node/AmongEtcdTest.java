@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnknownFieldSet;
 
@@ -17,6 +18,7 @@ import io.quorate.api.proto.DowngradeVersionTestRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.internal.InternalRaftRequest;
 import io.quorate.api.proto.internal.Request;
+import io.quorate.api.proto.internal.RequestHeader;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.members.ClusterVersionAgreement;
 import io.quorate.engine.node.members.MembershipChange;
@@ -52,6 +54,7 @@ import io.quorate.spi.storage.StorageException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -155,6 +158,18 @@ final class AmongEtcdTest {
     }
 
     @Test
+    void onlyPlainPeerUrlsAreProposed() {
+        var plain = new Command.MemberUpdate(0xa, List.of("http://a-1.b:2380", "https://[::1]:1"));
+        assertEquals(Optional.empty(), etcd.objection(plain, Caller.NOBODY));
+
+        List<String> socket = List.of("unix://peer:2380");
+        var add = new Command.MemberAdd(new Member(0xb, "", socket, List.of(), true));
+        assertTrue(etcd.objection(add, Caller.NOBODY).isPresent());
+        assertTrue(
+                etcd.objection(new Command.MemberUpdate(0xa, socket), Caller.NOBODY).isPresent());
+    }
+
+    @Test
     void readsOfATransactionAreTheProposersBefore37() {
         var write = new Command.PutOp(putCommand("k", "v"));
         var read =
@@ -206,6 +221,22 @@ final class AmongEtcdTest {
 
         assertTrue(etcd.objection(again, Caller.NOBODY).isPresent());
         stopsBefore("revoke the permission", () -> apply(again));
+    }
+
+    @Test
+    void nameThatIsNoUtf8StopsTheMemberOnlyWhereItCounts() {
+        apply(new AuthCommand.UserAdd("root", "", true));
+        apply(new AuthCommand.UserGrantRole("root", "root"));
+        apply(new AuthCommand.Enable());
+        StoreHash before = state.hash();
+
+        apply(inLatin1(InternalRaftRequest.AUTH_USER_GET_FIELD_NUMBER, "root"));
+        apply(inLatin1(InternalRaftRequest.AUTH_ROLE_ADD_FIELD_NUMBER, ""));
+
+        assertEquals(before, state.hash());
+        stopsBefore(
+                "whose name is not UTF-8",
+                () -> apply(inLatin1(InternalRaftRequest.AUTH_ROLE_ADD_FIELD_NUMBER, "root")));
     }
 
     @Test
@@ -308,6 +339,17 @@ final class AmongEtcdTest {
     private static Command grant(int type, String key, String end) {
         return new AuthCommand.RoleGrantPermission(
                 "r", Optional.of(new Permission(type, bytes(key), bytes(end))));
+    }
+
+    private static InternalRaftRequest.Builder inLatin1(int field, String caller) {
+        ByteString name = ByteString.copyFrom("Zoë", StandardCharsets.ISO_8859_1);
+        var request = UnknownFieldSet.newBuilder().mergeLengthDelimitedField(1, name).build();
+        var fields =
+                UnknownFieldSet.newBuilder()
+                        .mergeLengthDelimitedField(field, request.toByteString());
+        return InternalRaftRequest.newBuilder()
+                .setHeader(RequestHeader.newBuilder().setUsername(caller))
+                .setUnknownFields(fields.build());
     }
 
     private static Request.Builder v2(String method, String path, String value) {

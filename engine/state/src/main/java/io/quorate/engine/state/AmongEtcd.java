@@ -3,6 +3,7 @@ package io.quorate.engine.state;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * What a member does differently so that a command has the same effect on it and on members of
@@ -16,6 +17,9 @@ public final class AmongEtcd {
             "a narrower grant for a range that shares its first key with another, in a role of more than "
                     + STABLE_SORT_MAX
                     + " permissions; revoke the permission and grant it anew";
+
+    /** Peer URLs that mean the same to both kinds of member. */
+    private static final Pattern PLAIN_URL = Pattern.compile("https?://[\\w.:\\[\\]-]+");
 
     private final StateMachine state;
 
@@ -62,8 +66,16 @@ public final class AmongEtcd {
                     Optional.of("an alarm other than NOSPACE and CORRUPT");
             case AuthCommand.RoleGrantPermission grant when isUncertain(grant, caller) ->
                     Optional.of(UNCERTAIN_GRANT);
+            case Command.MemberAdd(Member member) -> objection(member.peerUrls());
+            case Command.MemberUpdate update -> objection(update.peerUrls());
             default -> Optional.empty();
         };
+    }
+
+    private static Optional<String> objection(List<String> peerUrls) {
+        return peerUrls.stream().allMatch(PLAIN_URL.asMatchPredicate())
+                ? Optional.empty()
+                : Optional.of("a peer URL that not all can reach; give http(s)://host:port");
     }
 
     /**
