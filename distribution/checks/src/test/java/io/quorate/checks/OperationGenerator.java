@@ -259,10 +259,7 @@ final class OperationGenerator {
     }
 
     private TxnRequest txn() {
-        // Where etcd looks for keys that are named twice it takes this end for a key, and it
-        // crashes on a put that relies on a key which such a delete of the same transaction has
-        // removed.
-        openDeletes = KNOWN_DIFFERENCES || oneIn(4);
+        openDeletes = oneIn(4);
         // Most are careful not to name a key twice: a random transaction nearly always does.
         Set<ByteString> named = oneIn(8) ? null : new HashSet<>();
         return txn(1, named);
@@ -305,7 +302,7 @@ final class OperationGenerator {
 
     private PutRequest putIn(Set<ByteString> named) {
         PutRequest put = put(freshKey(named));
-        if (!openDeletes || KNOWN_DIFFERENCES) return put;
+        if (!openDeletes) return put;
         return put.toBuilder().clearIgnoreLease().clearIgnoreValue().build();
     }
 
