@@ -11,9 +11,12 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Tokens of random letters and the log index at which they were given, {@code abcdefghijklmnop.42}
- * (SE-100). Every member learns each by applying that entry, and forgets it when it is not used for
- * a while, by its own clock, and when it ends.
+ * Tokens of random letters and a log index, {@code abcdefghijklmnop.42} (SE-100). Every member
+ * learns each by applying the entry of the login, and forgets it when it is not used for a while,
+ * by its own clock, and when it ends.
+ *
+ * <p>The index is that of the entry before the login, as with etcd. Each member makes the token by
+ * itself, so members of both kinds in one cluster must count alike.
  */
 final class SimpleTokens implements Tokens {
     private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
@@ -49,7 +52,7 @@ final class SimpleTokens implements Tokens {
 
     @Override
     public String token(String user, String prefix, Result.Authenticated result) {
-        return prefix + "." + Long.toUnsignedString(result.index());
+        return prefix + "." + Long.toUnsignedString(result.index() - 1);
     }
 
     @Override
@@ -58,7 +61,7 @@ final class SimpleTokens implements Tokens {
         try {
             return dot < 0
                     ? OptionalLong.empty()
-                    : OptionalLong.of(Long.parseLong(token.substring(dot + 1)));
+                    : OptionalLong.of(Long.parseLong(token.substring(dot + 1)) + 1);
         } catch (NumberFormatException e) {
             return OptionalLong.empty();
         }

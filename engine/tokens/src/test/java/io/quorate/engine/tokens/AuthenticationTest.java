@@ -94,6 +94,14 @@ class AuthenticationTest {
     }
 
     @Test
+    @Tag("SE-100")
+    void aTokenEndsInTheIndexBeforeItsLogin() {
+        enable();
+        long before = index;
+        assertEquals("." + before, login("u").substring(16));
+    }
+
+    @Test
     @Tag("SE-101")
     void aTokenOfAnotherMemberIsWaitedForUntilItIsKnownHere() {
         enable();
@@ -101,8 +109,8 @@ class AuthenticationTest {
         var result = new Result.Authenticated(1, state.auth().revision(), index + 1);
         CompletableFuture<Caller> early =
                 authentication.caller(authentication.token(command, result));
-        CompletableFuture<Caller> madeUp = authentication.caller("abc." + (index + 1));
-        CompletableFuture<Caller> tooFar = authentication.caller("abc." + Long.MAX_VALUE);
+        CompletableFuture<Caller> madeUp = authentication.caller("abc." + index);
+        CompletableFuture<Caller> tooFar = authentication.caller("abc." + (Long.MAX_VALUE - 1));
         assertFalse(early.isDone() || madeUp.isDone() || tooFar.isDone());
 
         apply(command);
