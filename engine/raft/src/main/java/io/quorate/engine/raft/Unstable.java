@@ -108,7 +108,8 @@ final class Unstable {
         long index = id.index();
         long known = term(index);
         if (known < 0) {
-            trace.info("entry at index %d missing from unstable log; ignoring", index);
+            // This is usual: writes that overlap vouch for the same entries.
+            trace.debug("entry at index %d missing from unstable log; ignoring", index);
             return;
         }
         if (index < offset) {
