@@ -14,6 +14,8 @@ import io.quorate.api.text.Bytes;
 import io.quorate.cli.Command;
 import io.quorate.cli.Exit;
 
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -55,7 +57,10 @@ final class MigrationCheck {
 
     private void run() {
         List<Seen> voters = new ArrayList<>();
-        for (Member member : members()) ask(member).ifPresent(voters::add);
+        for (Member member : members()) {
+            ask(member).ifPresent(voters::add);
+            member.getPeerURLsList().forEach(url -> ofPeerUrl(url).ifPresent(obstacles::add));
+        }
         obstacles.addAll(obstacles(voters));
         if (obstacles.isEmpty()) compareKeys(voters);
         obstacles.forEach(obstacle -> say("FAIL: " + obstacle));
@@ -99,6 +104,18 @@ final class MigrationCheck {
     private Optional<Seen> obstacle(String text) {
         obstacles.add(text);
         return Optional.empty();
+    }
+
+    /** Etcd takes sockets and names with an underscore too; {@code rafthttp} does not. */
+    static Optional<String> ofPeerUrl(String url) {
+        try {
+            if (url.startsWith("http") && new URI(url).getHost() != null) return Optional.empty();
+        } catch (URISyntaxException e) {
+            // It is told like one without a host.
+        }
+        return Optional.of(
+                "Quorate cannot reach the peer URL %s; give it an IP address or a host name without an underscore, by etcdctl member update and in that member's flags"
+                        .formatted(url));
     }
 
     /** What the members' own accounts show, each with the next step. */

@@ -32,6 +32,14 @@ final class MigrationCheckTest {
                 of("3.6.17").setDowngradeInfo(DowngradeInfo.newBuilder().setEnabled(true)));
     }
 
+    @Test
+    void peerUrlThatOnlyEtcdReachesIsAnObstacle() {
+        assertTrue(MigrationCheck.ofPeerUrl("https://etcd-1.example:2380").isEmpty());
+        assertTrue(MigrationCheck.ofPeerUrl("http://[::1]:2380").isEmpty());
+        assertTrue(MigrationCheck.ofPeerUrl("http://etcd_1:2380").isPresent());
+        assertTrue(MigrationCheck.ofPeerUrl("unix://etcd:2380").isPresent());
+    }
+
     private static void says(String step, StatusResponse.Builder... members) {
         List<String> found = obstacles(members);
         assertTrue(found.size() == 1 && found.getFirst().contains(step), found::toString);
