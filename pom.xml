@@ -67,6 +67,7 @@
     <module>distribution/grpc-proxy</module>
     <module>distribution/etcdctl</module>
     <module>distribution/etcdutl</module>
+    <module>distribution/packager</module>
     <module>distribution/tarball</module>
   </modules>
 
@@ -108,7 +109,7 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <source.mode>write</source.mode>
     <format.phase>validate</format.phase>
-    <!-- all: tarballs, runtime and start-up cache too; folder: what bin/etcd needs. -->
+    <!-- all: tarballs, image, packages and start-up cache too; folder: what bin/etcd needs. -->
     <assemble>all</assemble>
     <!-- What runs the programs of the build: the toolchain's, unless Maven's own JDK is new enough. -->
     <build.java>java</build.java>
@@ -385,6 +386,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-distribution-plugins</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-distribution-packager</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -726,6 +732,11 @@
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
           <version>3.6.4</version>
+        </plugin>
+        <plugin>
+          <groupId>org.cyclonedx</groupId>
+          <artifactId>cyclonedx-maven-plugin</artifactId>
+          <version>2.9.3</version>
         </plugin>
         <plugin>
           <!-- 3.x is the last line that runs on Maven 3.8. -->

@@ -70,6 +70,18 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive>
+            <manifestEntries>
+              <!-- For the SBOM: Maven's graph does not show what is inside a jar. -->
+              <Merged-Artifacts>org.jetbrains.xodus:xodus-environment:${xodus.version} org.jetbrains.xodus:xodus-openAPI:${xodus.version} org.jetbrains.xodus:xodus-utils:${xodus.version} io.github.microutils:kotlin-logging:${kotlin-logging.version}</Merged-Artifacts>
+            </manifestEntries>
+          </archive>
+        </configuration>
+      </plugin>
     </plugins>
   </build>
 </project>

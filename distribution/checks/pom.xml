@@ -103,6 +103,12 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- Reads the compose file. -->
+      <groupId>org.snakeyaml</groupId>
+      <artifactId>snakeyaml-engine</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <!-- A name server. -->
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-dns</artifactId>

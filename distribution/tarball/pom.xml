@@ -11,7 +11,7 @@
   <artifactId>quorate-distribution-tarball</artifactId>
   <packaging>pom</packaging>
   <name>Quorate distribution/tarball</name>
-  <description>The assembly: bin/ lib/ conf/ plugins/ licenses/, as a folder and as two tarballs.</description>
+  <description>The assembly: bin/ lib/ conf/ plugins/ licenses/, as a folder and as tarballs, image and packages.</description>
 
   <properties>
     <home>${project.build.directory}/quorate</home>
@@ -25,6 +25,10 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-distribution-etcdutl</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-distribution-packager</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -101,7 +105,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Puts the scripts beside the jars, collects licenses, records the AOT cache, links the JDK runtime, packs both tarballs. -->
+        <!-- Puts the scripts beside the jars, collects licenses, records the AOT cache, runs quorate-pack. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
@@ -118,7 +122,7 @@
                 <argument>${project.basedir}/src/home</argument>
                 <argument>${home}</argument>
                 <argument>${maven.multiModuleProjectDirectory}/LICENSE</argument>
-                <argument>${project.version}</argument>
+                <argument>${project.basedir}/quorate.yml</argument>
                 <argument>${project.build.outputTimestamp}</argument>
                 <argument>${assemble}</argument>
               </arguments>
@@ -128,4 +132,40 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>sbom</id>
+      <activation>
+        <property>
+          <name>!quick</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- Coordinates, licenses and the graph of all jars, which quorate-pack works from. -->
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+                <configuration>
+                  <schemaVersion>1.6</schemaVersion>
+                  <outputFormat>json</outputFormat>
+                  <outputDirectory>${home}</outputDirectory>
+                  <outputName>sbom.cdx</outputName>
+                  <skipAttach>true</skipAttach>
+                  <skipNotDeployed>false</skipNotDeployed>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -18,20 +18,12 @@ import java.util.zip.ZipEntry;
 
 /**
  * Turns the folder with the jars into the distribution: scripts and configuration beside {@code
- * lib}, the licenses of all jars, the AOT cache of this place, and the two tarballs (one for a JDK
- * that is there already, one with a JDK runtime inside).
+ * lib}, the licenses of all jars, and the AOT cache of this place. Its own {@code quorate-pack}
+ * then makes the tarballs, the image and the packages.
  *
  * <p>The last argument is {@code all}, or {@code folder} for the folder alone, without its cache.
  */
 public final class Assemble {
-    /**
-     * What the server and its libraries use of the JDK; automatic modules do not say so themselves.
-     */
-    private static final String JDK_MODULES =
-            "java.base,java.compiler,java.desktop,java.instrument,java.logging,java.management,java.naming,"
-                    + "java.net.http,java.security.jgss,java.security.sasl,java.sql,java.xml,jdk.crypto.ec,jdk.httpserver,jdk.jfr,"
-                    + "jdk.management,jdk.naming.dns,jdk.net,jdk.unsupported,jdk.zipfs,jdk.jcmd";
-
     /** The programs that start from a cache, each with its script and the word that chooses it. */
     private static final Map<String, List<String>> CACHED =
             Map.of(
@@ -43,7 +35,7 @@ public final class Assemble {
         Path skeleton = Path.of(args[0]);
         Path home = Path.of(args[1]);
         Path license = Path.of(args[2]);
-        String name = "quorate-" + args[3];
+        String recipe = args[3];
         FileTime time = FileTime.from(Instant.parse(args[4]));
         copyTree(skeleton, home);
         try (Stream<Path> scripts = Files.list(home.resolve("bin"))) {
@@ -55,17 +47,7 @@ public final class Assemble {
         for (Path file : files(home)) Files.setLastModifiedTime(file, time);
         if (args[5].equals("folder")) return;
 
-        Path target = home.getParent();
-        pack(target, home, List.of(), name + ".tar.gz", name, args[4]);
-        Path runtime = target.resolve("runtime");
-        link(runtime);
-        pack(
-                target,
-                home,
-                List.of(runtime),
-                name + "-linux-" + arch() + "-with-runtime.tar.gz",
-                name,
-                args[4]);
+        pack(home, recipe);
         recordCaches(home);
     }
 
@@ -182,51 +164,14 @@ public final class Assemble {
         return jar.replaceAll("-.*", "").replaceAll("\\.jar$", "");
     }
 
-    private static String arch() {
-        return System.getProperty("os.arch").equals("aarch64")
-                ? "arm64"
-                : System.getProperty("os.arch");
-    }
-
-    private static void link(Path runtime) throws Exception {
-        if (Files.isDirectory(runtime)) run(List.of("rm", "-rf", runtime.toString()), Map.of());
+    private static void pack(Path home, String recipe) throws Exception {
+        if (!Files.exists(home.resolve("sbom.cdx.json"))) {
+            System.err.println("Nothing is packed: Maven makes no SBOM while it is offline.");
+            return;
+        }
         run(
-                List.of(
-                        Path.of(System.getProperty("java.home"), "bin", "jlink").toString(),
-                        "--add-modules",
-                        JDK_MODULES,
-                        "--strip-debug",
-                        "--no-man-pages",
-                        "--no-header-files",
-                        "--compress",
-                        "zip-6",
-                        "--output",
-                        runtime.toString()),
-                Map.of());
-    }
-
-    private static void pack(
-            Path target, Path home, List<Path> more, String file, String root, String time)
-            throws Exception {
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                "tar",
-                                "--sort=name",
-                                "--owner=0",
-                                "--group=0",
-                                "--numeric-owner",
-                                "--mtime=" + time,
-                                "--exclude=*.aot*",
-                                "--transform=s,^" + home.getFileName() + "," + root + ",",
-                                "--transform=s,^runtime," + root + "/runtime,",
-                                "-C",
-                                target.toString(),
-                                "-czf",
-                                target.resolve(file).toString(),
-                                home.getFileName().toString()));
-        for (Path folder : more) command.add(folder.getFileName().toString());
-        run(command, Map.of("GZIP", "-n"));
+                List.of(home + "/bin/quorate-pack", recipe, "--into=" + home.getParent()),
+                Map.of("JAVA_HOME", System.getProperty("java.home")));
     }
 
     /** What the scripts do behind their first start in a new place. */

@@ -9,7 +9,7 @@
 #
 # and, having sourced this, call start with what follows java's options. From the environment:
 #
-# JAVA_HOME          the JDK to use, before any other
+# JAVA_HOME          the JDK to use, before any other; not in the image and the packages, whose runtime is pinned
 # QUORATE_JAVA_OPTS  further options of the JVM, such as -Xmx4g
 # QUORATE_AOT        "off" neither uses nor makes the cache; "record" makes it where it is missing, and starts nothing
 #
@@ -17,6 +17,8 @@
 
 # The cache is mapped where it was made for: to move it, the JVM would read and copy all of it (ADR 28).
 jvm="-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $jvm -XX:-UsePerfData -Xlog:disable -Xlog:all=error:stderr"
+jdk=${JAVA_HOME-}
+[ ! -e "$home/runtime/pinned" ] || jdk=
 stamp=$home/lib/$tool.aot.stamp
 path=
 for module in $modules; do
@@ -29,7 +31,7 @@ java_major() {
 }
 
 find_java() {
-  for candidate in "${JAVA_HOME:-/nonexistent}/bin/java" "$home/runtime/bin/java" "$(command -v java || echo /nonexistent)" \
+  for candidate in "${jdk:-/nonexistent}/bin/java" "$home/runtime/bin/java" "$(command -v java || echo /nonexistent)" \
       /usr/lib/jvm/*25*/bin/java /usr/lib/jvm/*/bin/java /opt/java/*/bin/java; do
     [ -x "$candidate" ] || continue
     real=$(readlink -f "$candidate")
@@ -43,7 +45,7 @@ find_java() {
 
 # The JDK that was asked for, in words that say whether $java is it.
 ask() {
-  asked=${JAVA_HOME-}
+  asked=$jdk
   [ -z "$asked" ] || [ ! "$asked/bin/java" -ef "$java" ] || asked="this one"
 }
 
@@ -105,7 +107,7 @@ record() {
 # The first start in a new place does not wait for the cache: that is recorded behind it, by a process that gives way to
 # all others and that this one is not the parent of.
 record_behind() {
-  [ -n "$warmup" ] && [ -z "${QUORATE_AOT-}" ] && [ -w "$home/lib" ] || return 0
+  [ -n "$warmup" ] && [ -z "${QUORATE_AOT-}" ] && [ -w "$home/lib" ] && [ ! -e "$home/runtime/pinned" ] || return 0
   (
     trap '' HUP INT
     renice -n 19 -p "$(sh -c 'echo $PPID')" >/dev/null 2>&1 || true

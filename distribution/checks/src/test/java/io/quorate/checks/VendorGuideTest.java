@@ -77,13 +77,27 @@ class VendorGuideTest {
         assertFalse(output.contains("WARNING: A restricted method"), output);
         Path project = folder.resolve("rocks-plugin");
         if (KIT.equals("*")) assertEquals(classesOfTheKit(project), reports(project));
-        assertTrue(
-                Files.readString(project.resolve("unpacked/conf/etcd.conf.yml"))
-                        .endsWith("storage-state: rocks\n"));
+        isTheVendorsProduct(project, output);
         Path executable = project.resolve("unpacked/bin/etcd");
         keepsWhatOursKeeps(executable);
         boolean done = FullDisk.costsWritesOnly(members, executable, "file", "rocks");
         Assumptions.assumeTrue(done, "all but the full disk: mounting is not allowed");
+    }
+
+    private static void isTheVendorsProduct(Path project, String output) {
+        assertTrue(
+                output.contains(
+                        "\nProduct: Acme Store 1.0.0\nSupport: Acme <support@acme.example>\n"),
+                output);
+        assertFalse(output.contains("unpacked/lib/quorate-backends-xodus"), output);
+        Shipped.sh(
+                project,
+                """
+                grep rocks default.etcd/member/state/STAMP
+                cmp NOTICE-rocksdb.txt unpacked/licenses/NOTICE-rocksdb.txt
+                grep rocksdbjni unpacked/licenses/README.md
+                grep -q rocksdbjni dist/acme-store-1.0.0.tar.gz.cdx.json
+                """);
     }
 
     /** The example has no file access that the kit could watch: whole members stand in for it. */

@@ -7,10 +7,8 @@ import io.quorate.cli.FlagValues;
 import io.quorate.cli.Invocation;
 import io.quorate.engine.server.MemberBackup;
 
-import java.nio.file.Path;
 import java.time.Clock;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * {@code backup} (UT-10), as etcdutl had it up to 3.5 and, with other defaults, the etcdctl of the
@@ -25,11 +23,11 @@ final class BackupCommand {
 
     private BackupCommand() {}
 
-    static Command command(Optional<Path> plugins) {
+    static Command command(Installation installation) {
         return Command.leaf(
                 "backup",
                 "[legacy] offline backup of etcd directory",
-                Required.flags(call -> backup(call, plugins), DATA_DIR, BACKUP_DIR),
+                Required.flags(call -> backup(call, installation), DATA_DIR, BACKUP_DIR),
                 Flag.text(DATA_DIR, "Path to the etcd data dir"),
                 Flag.text(WAL_DIR, "Path to the etcd wal dir"),
                 Flag.text(BACKUP_DIR, "Path to the backup dir"),
@@ -39,7 +37,7 @@ final class BackupCommand {
                 StorageFlags.PLUGINS);
     }
 
-    private static void backup(Invocation call, Optional<Path> plugins) {
+    private static void backup(Invocation call, Installation installation) {
         FlagValues flags = call.flags();
         MemberBackup.Request request =
                 new MemberBackup.Request(
@@ -48,7 +46,7 @@ final class BackupCommand {
                         SnapshotCommands.path(flags.text(BACKUP_DIR)),
                         SnapshotCommands.given(flags, BACKUP_WAL_DIR),
                         flags.on(WITH_V3),
-                        StorageFlags.ofWriters(flags, plugins));
+                        StorageFlags.ofWriters(flags, installation));
         Failures.told(() -> {
             MemberBackup.Result copied = MemberBackup.run(request);
             ConsoleLog log = new ConsoleLog(call.terminal(), Clock.systemUTC(), "etcdutl/backup");

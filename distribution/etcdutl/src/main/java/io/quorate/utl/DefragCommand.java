@@ -5,25 +5,21 @@ import io.quorate.cli.Flag;
 import io.quorate.cli.Invocation;
 import io.quorate.engine.server.OfflineState;
 
-import java.nio.file.Path;
-import java.util.Map;
-import java.util.Optional;
-
 /** {@code defrag} (UT-06). */
 final class DefragCommand {
     private static final String DATA_DIR = "data-dir";
 
     private DefragCommand() {}
 
-    static Command command(Optional<Path> plugins) {
+    static Command command(Installation installation) {
         return Command.leaf(
                 "defrag",
                 "Defragments the storage of the etcd",
-                Required.flags(call -> defrag(call, plugins), DATA_DIR),
+                Required.flags(call -> defrag(call, installation), DATA_DIR),
                 Flag.text(DATA_DIR, "Required. Defragments a data directory not in use by etcd."));
     }
 
-    private static void defrag(Invocation call, Optional<Path> plugins) {
+    private static void defrag(Invocation call, Installation installation) {
         String dataDir = call.flags().text(DATA_DIR);
         Failures.told(
                 "Failed to defragment etcd data[" + dataDir + "] (",
@@ -32,8 +28,8 @@ final class DefragCommand {
                     try (OfflineState state =
                             OfflineState.open(
                                     SnapshotCommands.path(dataDir),
-                                    plugins,
-                                    Map.of(),
+                                    installation.plugins(),
+                                    StorageFlags.settings(installation),
                                     call.flags().duration(Etcdutl.TIMEOUT))) {
                         state.store().defragment();
                     }

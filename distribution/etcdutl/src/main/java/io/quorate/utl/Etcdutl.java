@@ -9,10 +9,8 @@ import io.quorate.cli.Program;
 import io.quorate.cli.Terminal;
 import io.quorate.engine.node.Version;
 
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** The tool with all its commands (UT-*). */
 final class Etcdutl {
@@ -24,21 +22,18 @@ final class Etcdutl {
 
     private final Program program;
 
-    /**
-     * @param plugins directory with further storage plugins, unless a flag names another
-     */
-    Etcdutl(Terminal terminal, Map<String, String> environment, Optional<Path> plugins) {
+    Etcdutl(Terminal terminal, Map<String, String> environment, Installation installation) {
         Command root =
                 Command.parent(
                                 "etcdutl",
                                 "An administrative command line tool for etcd3.",
                                 "",
-                                BackupCommand.command(plugins),
+                                BackupCommand.command(installation),
                                 CompletionCommand.command(),
-                                DefragCommand.command(plugins),
-                                HashKvCommand.command(plugins),
-                                MigrateCommand.command(plugins),
-                                SnapshotCommands.command(plugins),
+                                DefragCommand.command(installation),
+                                HashKvCommand.command(installation),
+                                MigrateCommand.command(installation),
+                                SnapshotCommands.command(installation),
                                 Command.leaf(
                                         "version",
                                         "Prints the version of etcdutl",

@@ -12,8 +12,6 @@ import io.quorate.spi.storage.StateStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
-import java.util.Optional;
 
 /** {@code hashkv}: of a snapshot file, or of the data directory of a member (UT-07). */
 final class HashKvCommand {
@@ -21,19 +19,19 @@ final class HashKvCommand {
 
     private HashKvCommand() {}
 
-    static Command command(Optional<Path> plugins) {
+    static Command command(Installation installation) {
         return Command.leaf(
                 "hashkv <filename>",
                 "Prints the KV history hash of a given file",
-                Required.arguments(1, call -> hash(call, plugins)),
+                Required.arguments(1, call -> hash(call, installation)),
                 Flag.number(REVISION, "maximum revision to hash (default: latest revision)"));
     }
 
-    private static void hash(Invocation call, Optional<Path> plugins) {
+    private static void hash(Invocation call, Installation installation) {
         Printer printer = Printer.of(call);
         Path path = SnapshotCommands.path(call.arguments().getFirst());
         Failures.told(() -> {
-            if (Files.isDirectory(path)) hashDirectory(path, plugins, call, printer);
+            if (Files.isDirectory(path)) hashDirectory(path, installation, call, printer);
             else hashFile(path, call, printer);
         });
     }
@@ -45,11 +43,14 @@ final class HashKvCommand {
     }
 
     private static void hashDirectory(
-            Path dataDir, Optional<Path> plugins, Invocation call, Printer printer)
+            Path dataDir, Installation installation, Invocation call, Printer printer)
             throws IOException {
         try (OfflineState state =
                 OfflineState.open(
-                        dataDir, plugins, Map.of(), call.flags().duration(Etcdutl.TIMEOUT))) {
+                        dataDir,
+                        installation.plugins(),
+                        StorageFlags.settings(installation),
+                        call.flags().duration(Etcdutl.TIMEOUT))) {
             hash(state.store(), call, printer);
         }
     }

@@ -1,8 +1,11 @@
 package io.quorate.utl;
 
+import io.quorate.cli.Distribution;
+import io.quorate.cli.Exit;
 import io.quorate.cli.Program;
 import io.quorate.cli.Terminal;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -16,10 +19,14 @@ public final class Main {
      * @param arguments what was typed after the tool's name
      */
     public static void main(String[] arguments) {
-        Optional<Path> plugins =
-                Optional.ofNullable(System.getProperty("quorate.home"))
-                        .map(home -> Path.of(home, "plugins"));
-        Etcdutl tool = new Etcdutl(Terminal.ofProcess(), System.getenv(), plugins);
-        System.exit(tool.run(Program.words(arguments)));
+        Optional<Path> home = Optional.ofNullable(System.getProperty("quorate.home")).map(Path::of);
+        try {
+            Installation installation = new Installation(home, Distribution.of(home));
+            Etcdutl tool = new Etcdutl(Terminal.ofProcess(), System.getenv(), installation);
+            System.exit(tool.run(Program.words(arguments)));
+        } catch (IOException e) {
+            System.err.println("Error: " + e.getMessage());
+            System.exit(Exit.ERROR);
+        }
     }
 }

@@ -39,15 +39,15 @@ final class MigrateCommand {
 
     private MigrateCommand() {}
 
-    static Command command(Optional<Path> plugins) {
+    static Command command(Installation installation) {
         return Command.leaf(
                 "migrate",
                 "Migrates schema of etcd data dir files to make them compatible with different etcd"
                         + " version",
                 new Kinds(
-                        Required.flags(call -> copy(call, plugins), DATA_DIR, INTO),
-                        Required.flags(call -> convertKeys(call, plugins), DATA_DIR, V2_KEYS),
-                        Required.flags(call -> migrate(call, plugins), DATA_DIR, TARGET)),
+                        Required.flags(call -> copy(call, installation), DATA_DIR, INTO),
+                        Required.flags(call -> convertKeys(call, installation), DATA_DIR, V2_KEYS),
+                        Required.flags(call -> migrate(call, installation), DATA_DIR, TARGET)),
                 Flag.text(DATA_DIR, "Path to the etcd data dir"),
                 Flag.text(
                         TARGET,
@@ -69,8 +69,8 @@ final class MigrateCommand {
                 Flag.text(
                         WAL_DIR,
                         "Path to the log if it is not in the data dir; with --into or --v2-keys"),
-                StorageFlags.LOG,
-                StorageFlags.STATE,
+                StorageFlags.log(installation),
+                StorageFlags.state(installation),
                 StorageFlags.SETTING,
                 StorageFlags.PLUGINS);
     }
@@ -93,7 +93,7 @@ final class MigrateCommand {
         }
     }
 
-    private static void convertKeys(Invocation call, Optional<Path> plugins) {
+    private static void convertKeys(Invocation call, Installation installation) {
         FlagValues flags = call.flags();
         Optional<Path> transformer = SnapshotCommands.given(flags, TRANSFORMER);
         KeyMigration.Request request =
@@ -102,7 +102,7 @@ final class MigrateCommand {
                         SnapshotCommands.given(flags, WAL_DIR),
                         !flags.on(NO_TTL),
                         transformer,
-                        StorageFlags.ofWriters(flags, plugins));
+                        StorageFlags.ofWriters(flags, installation));
         Failures.told(() -> {
             if (transformer.isEmpty()) call.terminal().line("using default transformer");
             int keys = KeyMigration.run(request);
@@ -112,13 +112,13 @@ final class MigrateCommand {
         });
     }
 
-    private static void copy(Invocation call, Optional<Path> plugins) {
+    private static void copy(Invocation call, Installation installation) {
         StorageMigration.Request request =
                 new StorageMigration.Request(
                         SnapshotCommands.path(call.flags().text(DATA_DIR)),
                         SnapshotCommands.given(call.flags(), WAL_DIR),
                         SnapshotCommands.path(call.flags().text(INTO)),
-                        StorageFlags.storage(call.flags(), plugins));
+                        StorageFlags.storage(call.flags(), installation));
         Failures.told(() -> {
             StorageMigration.Result copied = StorageMigration.run(request);
             new ConsoleLog(call.terminal(), Clock.systemUTC(), "etcdutl/migrate")
@@ -136,7 +136,7 @@ final class MigrateCommand {
         });
     }
 
-    private static void migrate(Invocation call, Optional<Path> plugins) {
+    private static void migrate(Invocation call, Installation installation) {
         String target = Bytes.toText(call.flags().text(TARGET));
         check(target);
         String dataDir = call.flags().text(DATA_DIR);
@@ -144,8 +144,8 @@ final class MigrateCommand {
             try (OfflineState state =
                             OfflineState.open(
                                     SnapshotCommands.path(dataDir),
-                                    plugins,
-                                    Map.of(),
+                                    installation.plugins(),
+                                    StorageFlags.settings(installation),
                                     call.flags().duration(Etcdutl.TIMEOUT));
                     ReadView view = state.store().view()) {
                 String current = new StateSnapshot(view).storageVersion().orElse("");

@@ -30,23 +30,23 @@ final class SnapshotCommands {
 
     private SnapshotCommands() {}
 
-    static Command command(Optional<Path> plugins) {
+    static Command command(Installation installation) {
         return Command.parent(
                 "snapshot <subcommand>",
                 "Manages etcd node snapshots",
                 "",
-                restoreCommand(plugins),
+                restoreCommand(installation),
                 Command.leaf(
                         "status <filename>",
                         "Gets backend snapshot status of a given file",
                         SnapshotCommands::status));
     }
 
-    private static Command restoreCommand(Optional<Path> plugins) {
+    private static Command restoreCommand(Installation installation) {
         return Command.leaf(
                 "restore <filename> --data-dir {output dir} [options]",
                 "Restores an etcd member snapshot to an etcd directory",
-                call -> restore(call, plugins),
+                call -> restore(call, installation),
                 Flag.text(DATA_DIR, "Path to the output data directory"),
                 Flag.text(WAL_DIR, "Path to the WAL directory (use --data-dir if none given)"),
                 Flag.of(
@@ -85,8 +85,8 @@ final class SnapshotCommands {
                         "Mark the latest revision after restore as the point of scheduled"
                                 + " compaction (required if --bump-revision > 0, disallowed"
                                 + " otherwise)"),
-                StorageFlags.LOG,
-                StorageFlags.STATE,
+                StorageFlags.log(installation),
+                StorageFlags.state(installation),
                 StorageFlags.SETTING,
                 StorageFlags.PLUGINS);
     }
@@ -103,7 +103,7 @@ final class SnapshotCommands {
         });
     }
 
-    private static void restore(Invocation call, Optional<Path> plugins) {
+    private static void restore(Invocation call, Installation installation) {
         FlagValues flags = call.flags();
         if (call.arguments().size() != 1) {
             throw Exit.badArguments("snapshot restore requires exactly one argument");
@@ -129,7 +129,7 @@ final class SnapshotCommands {
                         text(flags, TOKEN),
                         Path.of(dataDir.isEmpty() ? name + ".etcd" : dataDir),
                         given(flags, WAL_DIR),
-                        StorageFlags.storage(flags, plugins));
+                        StorageFlags.ofNewData(flags, installation));
         ConsoleLog log = new ConsoleLog(call.terminal(), Clock.systemUTC(), "snapshot/restore");
         Failures.told("open", () -> SnapshotRestore.run(request, log));
     }

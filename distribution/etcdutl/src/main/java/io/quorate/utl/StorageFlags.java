@@ -8,16 +8,20 @@ import io.quorate.cli.FlagValues;
 import io.quorate.engine.server.ServerConfig;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Which plugins hold the data: the flags of the same names that the member has. */
 final class StorageFlags {
-    static final Flag LOG =
-            Flag.of("storage-log", FlagType.STRING, "file", "Plugin that holds the Raft log");
-    static final Flag STATE =
-            Flag.of("storage-state", FlagType.STRING, "file", "Plugin that holds the state");
+    private static final String LOG = "storage-log";
+    private static final String STATE = "storage-state";
+    private static final String FILE = "file";
+
     static final Flag SETTING =
             Flag.of(
                     "storage-setting",
@@ -33,31 +37,70 @@ final class StorageFlags {
 
     private StorageFlags() {}
 
-    static ServerConfig.Storage storage(FlagValues flags, Optional<Path> defaultPlugins) {
+    static Flag log(Installation installation) {
+        return plugin(LOG, installation, "Plugin that holds the Raft log");
+    }
+
+    static Flag state(Installation installation) {
+        return plugin(STATE, installation, "Plugin that holds the state");
+    }
+
+    private static Flag plugin(String name, Installation installation, String usage) {
+        return Flag.of(
+                name, FlagType.STRING, installation.distribution().value(name).orElse(FILE), usage);
+    }
+
+    static ServerConfig.Storage storage(FlagValues flags, Installation installation) {
+        return storage(
+                Bytes.toText(flags.text(LOG)),
+                Bytes.toText(flags.text(STATE)),
+                flags,
+                installation);
+    }
+
+    /** For data that no other plugin is asked about: the defaults of others would be refused. */
+    static ServerConfig.Storage ofNewData(FlagValues flags, Installation installation) {
+        ServerConfig.Storage all = storage(flags, installation);
+        Set<String> named = new HashSet<>(List.of(all.log(), all.state()));
+        named.addAll(byPlugin(given(flags)).keySet());
+        Map<String, Map<String, String>> settings = new HashMap<>(all.settings());
+        settings.keySet().retainAll(named);
         return new ServerConfig.Storage(
-                Bytes.toText(flags.text(LOG.name())),
-                Bytes.toText(flags.text(STATE.name())),
-                settings(flags),
-                plugins(flags, defaultPlugins));
+                all.log(), all.state(), settings, plugins(flags, installation));
     }
 
     /** For data that tells which plugins wrote it. */
-    static ServerConfig.Storage ofWriters(FlagValues flags, Optional<Path> defaultPlugins) {
-        return new ServerConfig.Storage(
-                LOG.initial(), STATE.initial(), settings(flags), plugins(flags, defaultPlugins));
+    static ServerConfig.Storage ofWriters(FlagValues flags, Installation installation) {
+        return storage(FILE, FILE, flags, installation);
     }
 
-    static Optional<Path> plugins(FlagValues flags, Optional<Path> defaultPlugins) {
+    private static ServerConfig.Storage storage(
+            String log, String state, FlagValues flags, Installation installation) {
+        List<String> settings = new ArrayList<>(installation.distribution().values(SETTING.name()));
+        settings.addAll(given(flags));
+        return new ServerConfig.Storage(
+                log, state, byPlugin(settings), plugins(flags, installation));
+    }
+
+    private static Optional<Path> plugins(FlagValues flags, Installation installation) {
         return flags.given(PLUGINS.name())
                 ? Optional.of(Path.of(Bytes.toText(flags.text(PLUGINS.name()))))
-                : defaultPlugins;
+                : installation.plugins();
     }
 
-    /** Settings by the plugin that stands before their first dot. */
-    static Map<String, Map<String, String>> settings(FlagValues flags) {
+    private static List<String> given(FlagValues flags) {
+        return flags.list(SETTING.name()).stream().map(Bytes::toText).toList();
+    }
+
+    /** The settings of a command that has no flag for them. */
+    static Map<String, Map<String, String>> settings(Installation installation) {
+        return byPlugin(installation.distribution().values(SETTING.name()));
+    }
+
+    /** Settings by the plugin that stands before their first dot; the last of a name counts. */
+    private static Map<String, Map<String, String>> byPlugin(List<String> texts) {
         Map<String, Map<String, String>> settings = new HashMap<>();
-        for (String bytes : flags.list(SETTING.name())) {
-            String text = Bytes.toText(bytes);
+        for (String text : texts) {
             int equals = text.indexOf('=');
             int dot = text.indexOf('.');
             if (equals < 0 || dot < 1 || dot > equals) {

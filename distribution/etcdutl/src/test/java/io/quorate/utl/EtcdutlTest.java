@@ -23,7 +23,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** The tool's commands in this process, on a small snapshot. */
 class EtcdutlTest {
@@ -167,7 +166,7 @@ class EtcdutlTest {
         out.reset();
         err.reset();
         Terminal terminal = new Terminal(new ByteArrayInputStream(new byte[0]), out, err);
-        return new Etcdutl(terminal, Map.of(), Optional.empty()).run(List.of(words));
+        return new Etcdutl(terminal, Map.of(), Installation.NONE).run(List.of(words));
     }
 
     private String out() {

@@ -3,6 +3,7 @@ package io.quorate.launcher;
 import io.quorate.api.listener.ConfigException;
 import io.quorate.engine.server.ServerConfig.Bootstrap;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -99,6 +100,19 @@ record DiscoveryChoice(String plugin, Map<String, String> settings) {
             throw new ConfigException(
                     "both --discovery-token and --discovery-endpoints must be set");
         }
+    }
+
+    /** The flags of all ways but the one that the values ask for; none when they ask for none. */
+    static List<String> ruledOut(Values values) {
+        String plugin = values.text(NAMED);
+        if (plugin.isEmpty() && asked(values).isEmpty()) return List.of();
+        List<String> flags = new ArrayList<>(List.of(NAMED));
+        for (Way way : Way.values()) {
+            if (way.isAsked(values) || way.plugin.equals(plugin)) continue;
+            flags.add(way.flag);
+            flags.addAll(way.settings);
+        }
+        return flags;
     }
 
     private static List<Way> asked(Values values) {

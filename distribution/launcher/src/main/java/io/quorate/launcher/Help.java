@@ -1,6 +1,9 @@
 package io.quorate.launcher;
 
+import io.quorate.cli.Distribution;
 import io.quorate.launcher.Flag.Section;
+
+import java.util.List;
 
 /** What {@code etcd --help} prints. */
 final class Help {
@@ -30,19 +33,20 @@ final class Help {
     /**
      * All flags by section, each with its default, its sentence and what this release makes of it.
      */
-    static String flags() {
+    static String flags(Distribution distribution) {
         StringBuilder text = new StringBuilder();
         for (Section section : Section.values()) {
             text.append('\n').append(section.title).append(":\n");
             for (Flag flag : Flags.ALL) {
-                if (flag.section() == section) flag(text, flag);
+                if (flag.section() == section) flag(text, flag, distribution.values(flag.name()));
             }
         }
         return text.append('\n').toString();
     }
 
-    private static void flag(StringBuilder text, Flag flag) {
-        text.append("  --").append(flag.name()).append(" '").append(flag.shown()).append("'\n");
+    private static void flag(StringBuilder text, Flag flag, List<String> defaults) {
+        String shown = defaults.isEmpty() ? flag.shown() : flag.logged(String.join(" ", defaults));
+        text.append("  --").append(flag.name()).append(" '").append(shown).append("'\n");
         text.append("    ").append(flag.help());
         if (!flag.note().isEmpty()) text.append(' ').append(flag.note());
         switch (flag.support()) {

@@ -2,6 +2,7 @@ package io.quorate.launcher;
 
 import io.quorate.api.listener.ConfigException;
 import io.quorate.api.listener.MemberUrl;
+import io.quorate.cli.Distribution;
 import io.quorate.cli.SystemdNotify;
 import io.quorate.cli.Terminal;
 import io.quorate.cli.UsageException;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 
 /** Everything between {@code main} and a running server. */
 final class Launcher {
@@ -107,17 +109,26 @@ final class Launcher {
             return USAGE;
         }
         if (parsed.help()) {
-            err.println(Help.USAGE);
-            out.print(Help.flags());
-            out.flush();
-            return OK;
+            return print(distribution -> {
+                err.println(Help.USAGE);
+                return Help.flags(distribution);
+            });
         }
         if (parsed.positional().isEmpty() && parsed.values().bool("version")) {
-            out.print(VersionText.lines());
-            out.flush();
-            return OK;
+            return print(VersionText::of);
         }
         return configure(arguments, parsed).map(this::serve).orElse(FAILED);
+    }
+
+    private int print(Function<Distribution, String> text) {
+        try {
+            out.print(text.apply(Defaults.read(home)));
+            out.flush();
+            return OK;
+        } catch (ConfigException e) {
+            err.println(e.getMessage());
+            return FAILED;
+        }
     }
 
     /** The configuration, or empty when it is refused, which has then been logged. */
@@ -146,10 +157,12 @@ final class Launcher {
         if (file.isEmpty()) file = environment.getOrDefault("ETCD_CONFIG_FILE", "");
         if (file.isEmpty()) {
             Environment.apply(environment, parsed.values(), log);
+            Defaults.apply(Defaults.read(home), parsed.values(), log);
             return Configuration.build(parsed.values(), false, home, log);
         }
         Values values = ConfigFile.read(Path.of(file), log);
         values.assume(parsed.values().assumed());
+        Defaults.apply(Defaults.read(home), values, log);
         try {
             return Configuration.build(values, true, home, log);
         } finally {

@@ -1,5 +1,6 @@
 package io.quorate.launcher;
 
+import io.quorate.cli.Distribution;
 import io.quorate.engine.node.Version;
 
 import java.io.IOException;
@@ -11,6 +12,13 @@ import java.util.Properties;
 /** What {@code etcd --version} prints (PK-04): four lines that tools take apart at the colon. */
 final class VersionText {
     private VersionText() {}
+
+    /** The four lines, then those by which a product names itself. */
+    static String of(Distribution distribution) {
+        StringBuilder text = new StringBuilder(lines());
+        for (String label : distribution.labels()) text.append(label).append('\n');
+        return text.toString();
+    }
 
     static String lines() {
         return """

@@ -41,7 +41,7 @@ public final class OfflineState implements AutoCloseable {
      * Opens the state in a data directory.
      *
      * @param plugins directory with further plugins
-     * @param settings of the plugin
+     * @param settings by plugin; those of the one that wrote the state count
      * @param lockTimeout how long to wait for a member that still runs; zero waits for ever
      * @throws ConfigException for a directory without a state, or a plugin that is not there
      * @throws StorageException.Locked when a member still runs
@@ -50,7 +50,7 @@ public final class OfflineState implements AutoCloseable {
     public static OfflineState open(
             Path dataDir,
             Optional<Path> plugins,
-            Map<String, String> settings,
+            Map<String, Map<String, String>> settings,
             Duration lockTimeout)
             throws IOException {
         Path directory = directory(dataDir);
@@ -67,8 +67,7 @@ public final class OfflineState implements AutoCloseable {
                                                 + " member once, or restore it from a snapshot"));
         Found plugin = PluginRegistry.load(plugins).find(stamp.plugin(), Part.STATE);
         ServerConfig.Storage storage =
-                new ServerConfig.Storage(
-                        stamp.plugin(), stamp.plugin(), Map.of(stamp.plugin(), settings), plugins);
+                new ServerConfig.Storage(stamp.plugin(), stamp.plugin(), settings, plugins);
         ExecutorService background =
                 Executors.newCachedThreadPool(
                         Thread.ofPlatform().daemon().name("storage-background-", 0).factory());

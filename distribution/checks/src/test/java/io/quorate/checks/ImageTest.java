@@ -1,0 +1,178 @@
+package io.quorate.checks;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.text.JsonReader;
+
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The container image: read by skopeo, unpacked by umoci, and run by {@link Containers}. */
+class ImageTest {
+    @RegisterExtension static final Members FOLDERS = Members.perClass();
+
+    /** With this a JVM ends when its start-up cache does not fit. */
+    private static final String CACHED = "QUORATE_JAVA_OPTS=-XX:AOTMode=on";
+
+    private static Path root;
+    private static Object config;
+
+    @BeforeAll
+    static void unpack() throws IOException {
+        Shipped.need("skopeo", "umoci", "ip");
+        Path folder = FOLDERS.folder("image");
+        Assumptions.assumeTrue(
+                Shipped.attempt(folder, "unshare --mount --net true; unshare -r true").exit() == 0,
+                "namespaces are not allowed");
+        String script =
+                """
+                mkdir layout
+                tar -xf "$1" -C layout
+                umoci raw unpack --image "layout:$2" root >&2
+                skopeo inspect --config "docker-archive:$1:quorate:$2"
+                """;
+        config =
+                Shipped.at(
+                        JsonReader.parse(
+                                Shipped.sh(
+                                        folder,
+                                        script,
+                                        Shipped.file("-image.tar"),
+                                        Shipped.VERSION)),
+                        "config");
+        root = folder.resolve("root");
+    }
+
+    @Test
+    @Tag("PK-05")
+    @Tag("PK-06")
+    @Tag("PK-07")
+    @Tag("PK-09")
+    @Tag("SD-37")
+    @Tag("SD-68")
+    void aPlainRunServesWithoutPrivilegesAndFromItsCaches() throws Exception {
+        try (Containers containers = containers("etcd")) {
+            var etcd =
+                    containers
+                            .run(
+                                    "etcd",
+                                    "/var/lib/etcd",
+                                    List.of(CACHED),
+                                    Shipped.texts(config, "Cmd"))
+                            .awaitReady();
+            assertEquals("etcd\n", etcd.exec("id", "-un"));
+            assertTrue(
+                    etcd.exec("cat", "/proc/1/cmdline")
+                            .contains("-XX:AOTCache=/opt/quorate/lib/etcd.aot"));
+            assertTrue(Files.exists(root.resolve("opt/quorate/lib/etcdctl.aot")));
+            assertEquals(
+                    "OK\n",
+                    etcd.exec(
+                            "/bin/sh",
+                            "-c",
+                            "export ETCDCTL_API=3 && /usr/local/bin/etcdctl put foo bar"));
+            assertTrue(
+                    etcd.exec(
+                                    "bin/sh",
+                                    "-c",
+                                    "ETCDCTL_API=2 etcdctl --timeout 60s --total-timeout 60s member list")
+                            .contains("isLeader=true"));
+            etcd.exec("env", CACHED, "etcdctl", "snapshot", "save", "my.db");
+            assertTrue(
+                    etcd.exec("/usr/local/bin/etcdutl", "snapshot", "status", "my.db", "-w", "json")
+                            .contains("\"revision\":2,"));
+            assertEquals(0, etcd.stop());
+        }
+    }
+
+    @Test
+    @Tag("PK-08")
+    @Tag("SD-35")
+    @Tag("SD-58")
+    void theVolumeOutlivesItsContainer() throws Exception {
+        List<String> command =
+                Containers.words(
+                        """
+                        /usr/local/bin/etcd --data-dir=/etcd-data -name node1
+                        --initial-advertise-peer-urls http://10.0.0.1:2380 --listen-peer-urls http://0.0.0.0:2380
+                        -advertise-client-urls http://10.0.0.1:2379 -listen-client-urls http://0.0.0.0:2379
+                        --initial-cluster node1=http://10.0.0.1:2380
+                        """);
+        try (Containers containers = containers("node1")) {
+            var first = containers.run("node1", "/etcd-data", List.of(), command).awaitReady();
+            first.exec("etcdctl", "put", "foo", "bar");
+            assertEquals(0, first.stop());
+            var second = containers.run("node1", "/etcd-data", List.of(), command).awaitReady();
+            assertEquals(
+                    "foo\nbar\n",
+                    second.exec("etcdctl", "--endpoints=10.0.0.1:2379", "get", "foo"));
+        }
+    }
+
+    @Test
+    @Tag("SD-36")
+    @Tag("SD-69")
+    void theServicesOfTheComposeFileAreOneCluster() throws Exception {
+        Object file =
+                new Load(LoadSettings.builder().build())
+                        .loadFromString(
+                                Files.readString(root.resolve("opt/quorate/conf/compose.yml")));
+        assertEquals("quorate:" + Shipped.VERSION, Shipped.at(file, "x-member", "image"));
+        List<String> variables = new ArrayList<>(Shipped.texts(file, "x-member", "environment"));
+        // A busy machine must not cost the leader its place.
+        variables.add("ETCD_ELECTION_TIMEOUT=5000");
+        try (Containers containers = containers("a", "b", "c")) {
+            List<Containers.Container> three = new ArrayList<>();
+            for (String name : List.of("a", "b", "c")) {
+                Object service = Shipped.at(file, "services", name);
+                String place = Shipped.texts(service, "volumes").getFirst().split(":")[1];
+                three.add(
+                        containers.run(
+                                name,
+                                place,
+                                variables,
+                                Containers.words((String) Shipped.at(service, "command"))));
+            }
+            three.forEach(Containers.Container::awaitReady);
+            assertEquals("OK\n", three.getFirst().exec("etcdctl", "put", "foo", "bar"));
+            assertEquals(
+                    "foo\nbar\n",
+                    three.getLast().exec("etcdctl", "--endpoints=b:2379", "get", "foo"));
+            assertEquals(
+                    3,
+                    three.getLast()
+                            .exec("etcdctl", "member", "list")
+                            .lines()
+                            .filter(line -> line.contains(", started, "))
+                            .count());
+        }
+    }
+
+    @Test
+    void theBillNamesAlsoWhatIsNoJarOfItsOwn() throws IOException {
+        String bill = Files.readString(Shipped.file("-image.tar.cdx.json"));
+        for (String part :
+                List.of(
+                        "libc",
+                        "platform:openjdk@",
+                        "pkg:maven/org.jetbrains.xodus/xodus-environment@")) {
+            assertTrue(bill.contains(part), part);
+        }
+    }
+
+    private static Containers containers(String... names) throws IOException {
+        return new Containers(root, config, FOLDERS.folder("containers"), names);
+    }
+}

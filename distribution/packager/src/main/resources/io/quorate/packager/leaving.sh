@@ -1,0 +1,2 @@
+[ ! -d /run/systemd/system ] || systemctl stop etcd.service
+systemctl --no-reload disable etcd.service 2>/dev/null || true

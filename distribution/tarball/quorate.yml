@@ -1,0 +1,2 @@
+# Our own distribution: all modules, and etcd's defaults. `mvn package` makes it; docs/distribution.md has the keys.
+name: quorate
