@@ -1,5 +1,6 @@
 package io.quorate.engine.grpc;
 
+import io.quorate.engine.metrics.Counter;
 import io.quorate.engine.metrics.Histogram;
 import io.quorate.engine.metrics.MetricRegistry;
 
@@ -16,8 +17,14 @@ final class ReadTimes {
     private final Outcomes readOnlyTxn;
     private final Outcomes search;
 
+    /** The replica adds the ranges of transactions that write. */
+    private final Counter ranges;
+
     ReadTimes(MetricRegistry metrics, LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
+        ranges =
+                metrics.counter(
+                        "etcd_mvcc_range_total", "Total number of ranges seen by this member.");
         range = requests(metrics, "Range");
         readOnlyTxn = requests(metrics, "ReadonlyTxn");
         search =
@@ -51,6 +58,7 @@ final class ReadTimes {
     }
 
     <T> T search(Supplier<T> work) {
+        ranges.increment();
         return timed(search, work);
     }
 

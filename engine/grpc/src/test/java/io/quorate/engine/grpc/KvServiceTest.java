@@ -53,6 +53,14 @@ class KvServiceTest {
     }
 
     @Test
+    void readsAreCountedThoughTheyAreNotInTheLog() {
+        server.kv.range(get("k"));
+        server.kv.range(get("k"));
+
+        assertTrue(server.metricsText().contains("\netcd_mvcc_range_total 2\n"));
+    }
+
+    @Test
     @Tag("KV-20")
     @Tag("KV-22")
     @Tag("SE-09")
