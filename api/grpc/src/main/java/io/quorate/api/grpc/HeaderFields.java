@@ -2,42 +2,61 @@ package io.quorate.api.grpc;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
-import java.util.regex.Pattern;
 
-/** Header fields of answers, made once for many of them. Immutable. */
+/**
+ * Header fields of one answer or of many. They are encoded once for each version of HTTP that asks
+ * for them. Immutable.
+ */
 public final class HeaderFields {
-    private static final Pattern CONTROL = Pattern.compile("[\\x00-\\x1f\\x7f]");
+    private final String[] fields;
 
-    private final byte[] http1;
-    private final byte[] http2;
+    // Null until they are needed; threads that race make equal ones.
+    private volatile byte[] http1;
+    private volatile byte[] http2;
 
-    private HeaderFields(byte[] http1, byte[] http2) {
-        this.http1 = http1;
-        this.http2 = http2;
+    private HeaderFields(String[] fields) {
+        this.fields = fields;
     }
 
     /**
      * @param fields names and values in turn; what HTTP does not allow in a value becomes a blank
      */
     public static HeaderFields of(String... fields) {
-        StringBuilder lines = new StringBuilder(128);
-        HeaderBlock block = new HeaderBlock();
-        for (int i = 0; i < fields.length; i += 2) {
-            String value = CONTROL.matcher(fields[i + 1]).replaceAll(" ");
-            lines.append(fields[i]).append(": ").append(value).append("\r\n");
-            block.add(fields[i].toLowerCase(Locale.ROOT), value);
+        String[] allowed = fields.clone();
+        for (int i = 1; i < allowed.length; i += 2) allowed[i] = withoutControls(allowed[i]);
+        return new HeaderFields(allowed);
+    }
+
+    private static String withoutControls(String value) {
+        String allowed = value;
+        for (int i = 0; i < allowed.length(); i++) {
+            char c = allowed.charAt(i);
+            if (c < ' ' || c == 0x7f) allowed = allowed.replace(c, ' ');
         }
-        return new HeaderFields(
-                lines.toString().getBytes(StandardCharsets.ISO_8859_1), block.build());
+        return allowed;
     }
 
     /** As lines of HTTP/1.1, each with its end; not to be changed. */
     public byte[] http1() {
+        if (http1 == null) {
+            StringBuilder lines = new StringBuilder(192);
+            for (int i = 0; i < fields.length; i += 2) {
+                lines.append(fields[i]).append(": ").append(fields[i + 1]).append("\r\n");
+            }
+            http1 = lines.toString().getBytes(StandardCharsets.ISO_8859_1);
+        }
         return http1;
     }
 
     /** As a header block that needs no table. */
     byte[] http2() {
+        if (http2 == null) {
+            HeaderBlock block = new HeaderBlock();
+            for (int i = 0; i < fields.length; i += 2) {
+                block.add(fields[i].toLowerCase(Locale.ROOT), fields[i + 1]);
+            }
+            http2 = block.build();
+        }
         return http2;
     }
 }

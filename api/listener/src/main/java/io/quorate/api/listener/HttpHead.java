@@ -196,11 +196,17 @@ record HttpHead(HttpRequest request, boolean old, long bodyBytes, boolean last) 
             if (length.isEmpty()) {
                 return 0;
             }
-            if (length.length() > LENGTH_DIGITS
-                    || !length.chars().allMatch(c -> c >= '0' && c <= '9')) {
+            if (length.length() > LENGTH_DIGITS || !isDigits(length)) {
                 throw new BadRequest(400);
             }
             return Long.parseLong(length);
+        }
+
+        private static boolean isDigits(String text) {
+            for (int i = 0; i < text.length(); i++) {
+                if (text.charAt(i) < '0' || text.charAt(i) > '9') return false;
+            }
+            return true;
         }
 
         private static boolean lists(String values, String wanted) {

@@ -71,6 +71,11 @@ final class Answer implements ContainerResponseWriter {
 
     @Override
     public void failure(Throwable error) {
+        fail(reply, error);
+    }
+
+    /** Tells the log why a request was not served, and the client only that it was not. */
+    static void fail(HttpReply reply, Throwable error) {
         LOG.log(
                 Level.WARNING,
                 "failed to serve a request",

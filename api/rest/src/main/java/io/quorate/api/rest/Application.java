@@ -1,7 +1,5 @@
 package io.quorate.api.rest;
 
-import io.grpc.Grpc;
-import io.quorate.api.grpc.GrpcPeer;
 import io.quorate.api.grpc.HeaderFields;
 import io.quorate.api.grpc.HttpReply;
 import io.quorate.api.grpc.HttpRequest;
@@ -17,11 +15,9 @@ import org.glassfish.jersey.server.ResourceConfig;
 import org.glassfish.jersey.server.ServerProperties;
 
 import java.io.ByteArrayInputStream;
-import java.net.SocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.Principal;
-import java.security.cert.Certificate;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -41,10 +37,12 @@ final class Application {
 
     private final ResourceConfig config;
     private final ApplicationHandler jersey;
+    private final Shortcut shortcut;
 
     Application(Resources resources) {
         this.config = config(resources);
         this.jersey = new ApplicationHandler(config);
+        this.shortcut = resources.shortcut();
     }
 
     private static ResourceConfig config(Resources resources) {
@@ -88,7 +86,18 @@ final class Application {
      *
      * @return what is left to write of an answer whose head is begun; empty when all is sent
      */
-    Optional<LateBody> answer(HttpRequest request, byte[] body, HttpReply reply) {
+    Optional<LateBody> answer(RawRequest raw, HttpReply reply) {
+        try {
+            if (shortcut.answer(raw, reply)) return Optional.empty();
+        } catch (RuntimeException e) {
+            Answer.fail(reply, e);
+            return Optional.empty();
+        }
+        return route(raw, reply);
+    }
+
+    private Optional<LateBody> route(RawRequest raw, HttpReply reply) {
+        HttpRequest request = raw.head();
         if (BAD_ESCAPE.matcher(request.path()).find()) {
             reply.send(BAD_REQUEST, "400 Bad Request".getBytes(StandardCharsets.US_ASCII));
             return Optional.empty();
@@ -103,16 +112,8 @@ final class Application {
                         new MapPropertiesDelegate(),
                         config);
         request.headers(incoming::header);
-        List<Certificate> shown = request.attributes().get(GrpcPeer.CERTIFICATES);
-        if (shown != null) {
-            incoming.setProperty(Resources.CERTIFICATES, shown);
-        }
-        SocketAddress address = request.attributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-        if (address != null) {
-            incoming.setProperty(Resources.ADDRESS, address);
-        }
-        incoming.setProperty(Resources.QUERY, request.query());
-        incoming.setEntityStream(new ByteArrayInputStream(body));
+        incoming.setProperty(RawRequest.PROPERTY, raw);
+        incoming.setEntityStream(new ByteArrayInputStream(raw.body()));
         Answer answer = new Answer(reply, request.method().equals("HEAD"));
         incoming.setWriter(answer);
         jersey.handle(incoming);

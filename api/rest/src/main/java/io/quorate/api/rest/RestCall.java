@@ -5,7 +5,6 @@ import io.quorate.api.grpc.HttpReply;
 import io.quorate.api.grpc.HttpRequest;
 
 import java.io.ByteArrayOutputStream;
-import java.util.Optional;
 import java.util.function.Supplier;
 
 /** One request: it is answered in the thread that brings it, once it is complete. */
@@ -14,7 +13,9 @@ final class RestCall implements HttpCall {
     private final HttpRequest request;
     private final HttpReply reply;
     private final int bodyBytesMax;
-    private final ByteArrayOutputStream body = new ByteArrayOutputStream(0);
+
+    /** Null once it is complete: a connection keeps its last call, maybe for days. */
+    private ByteArrayOutputStream body = new ByteArrayOutputStream(0);
 
     /** Guarded by this: writes a late body. */
     private Thread writer;
@@ -39,8 +40,9 @@ final class RestCall implements HttpCall {
 
     @Override
     public void end() {
-        Optional<LateBody> late = application.get().answer(request, body.toByteArray(), reply);
-        late.ifPresent(this::start);
+        RawRequest whole = new RawRequest(request, body.toByteArray());
+        body = null;
+        application.get().answer(whole, reply).ifPresent(this::start);
     }
 
     private synchronized void start(LateBody late) {

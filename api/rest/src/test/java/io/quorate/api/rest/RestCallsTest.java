@@ -3,6 +3,9 @@ package io.quorate.api.rest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.helidon.webserver.http.HttpRouting;
+import io.quorate.api.grpc.HeaderFields;
+import io.quorate.api.grpc.HttpReply;
+import io.quorate.api.grpc.ReplyHead;
 import io.quorate.api.listener.Listener;
 import io.quorate.api.listener.MemberUrl;
 
@@ -104,7 +107,16 @@ class RestCallsTest {
 
     private Resources resources() {
         loads.incrementAndGet();
-        return new Resources(List.of(Things.class), List.of(), List.of(news));
+        return new Resources(List.of(Things.class), List.of(), List.of(news), this::shortcut);
+    }
+
+    private boolean shortcut(RawRequest request, HttpReply reply) {
+        String path = request.head().path();
+        if (path.equals("/things/broken")) throw new IllegalStateException("planted");
+        if (!path.equals("/things/hot")) return false;
+        String length = Integer.toString(request.body().length);
+        reply.send(new ReplyHead(200, HeaderFields.of("X-Length", length)), new byte[0]);
+        return true;
     }
 
     @AfterEach
@@ -168,6 +180,16 @@ class RestCallsTest {
             assertEquals("404 0", wire.head("Content-Length"));
         }
         assertEquals(1, loads.get());
+    }
+
+    @Test
+    void aShortcutComesBeforeTheResourcesAndItsFailureIsAnswered() throws IOException {
+        try (Wire wire = new Wire()) {
+            wire.send("PUT /things/hot", "body");
+            assertEquals("200 4", wire.head("X-Length"));
+            wire.send("PUT /things/broken", "body");
+            assertEquals("500 none", wire.head("X-Length"));
+        }
     }
 
     @Test

@@ -9,6 +9,13 @@ import java.util.Base64;
 public final class JsonWriter {
     private static final String HEX = "0123456789abcdef";
 
+    /** By character: whether no kind of writer escapes it. */
+    private static final boolean[] PLAIN = new boolean[256];
+
+    static {
+        for (char c = ' '; c < PLAIN.length; c++) PLAIN[c] = "\"\\<>&".indexOf(c) < 0;
+    }
+
     private final StringBuilder out = new StringBuilder(256);
     private final boolean html;
     private final String space;
@@ -132,6 +139,24 @@ public final class JsonWriter {
 
     private void append(String text) {
         out.append('"');
+        if (isPlain(text)) {
+            out.append(text);
+        } else {
+            escape(text);
+        }
+        out.append('"');
+    }
+
+    /** Whether a text can surely be copied as a whole. */
+    private static boolean isPlain(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            if (c >= PLAIN.length || !PLAIN[c]) return false;
+        }
+        return true;
+    }
+
+    private void escape(String text) {
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             switch (c) {
@@ -157,7 +182,6 @@ public final class JsonWriter {
                 }
             }
         }
-        out.append('"');
     }
 
     private void unicode(char c) {

@@ -11,6 +11,7 @@ public final class TreePath {
 
     /** The shortest path of the same meaning: no empty name, no {@code .}, no {@code ..}. */
     public static String clean(String path) {
+        if (isPlain(path)) return path;
         Deque<String> names = new ArrayDeque<>();
         for (String name : path.split("/")) {
             switch (name) {
@@ -20,6 +21,16 @@ public final class TreePath {
             }
         }
         return ROOT + String.join("/", names);
+    }
+
+    /** Whether no name is empty or begins with a dot, as in nearly all paths. */
+    private static boolean isPlain(String path) {
+        for (int slash = path.indexOf('/'); slash >= 0; slash = path.indexOf('/', slash + 1)) {
+            if (slash + 1 == path.length()) return false;
+            char first = path.charAt(slash + 1);
+            if (first == '/' || first == '.') return false;
+        }
+        return path.startsWith(ROOT);
     }
 
     /** The path of a child. */

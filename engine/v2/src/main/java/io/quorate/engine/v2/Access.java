@@ -31,12 +31,6 @@ final class Access {
     private static final String INSUFFICIENT = "Insufficient credentials";
     private static final String BASIC = "Basic ";
 
-    /** Property of a request: the name of the user who was let in; absent for guests. */
-    static final String USER = "io.quorate.user";
-
-    /** Property of a request: the name that a client gave, whether or not it was believed. */
-    static final String CLAIMED = "io.quorate.claimed-user";
-
     private final Replica replica;
     private final Accounts accounts;
     private final PasswordMemory passwords;
@@ -69,14 +63,14 @@ final class Access {
      * @return on whose behalf it does
      * @throws KeyFailure when it may not
      */
-    Caller toKey(ContainerRequestContext request, KeyRequest asked, boolean writing) {
-        return admit(request, right(asked.key(), writing, asked.recursive()))
+    Caller toKey(Call call, KeyRequest asked, boolean writing) {
+        return admit(call, right(asked.key(), writing, asked.recursive()))
                 .orElseThrow(() -> KeyFailure.request(RequestError.UNAUTHORIZED, INSUFFICIENT));
     }
 
     /** Whether the client of a request may read its key, also when the request is long over. */
-    BooleanSupplier whileOpen(ContainerRequestContext request, KeyRequest asked) {
-        Optional<Login> login = login(request);
+    BooleanSupplier whileOpen(Call call, KeyRequest asked) {
+        Optional<Login> login = login(call);
         Predicate<List<Role>> right = right(asked.key(), false, asked.recursive());
         return () -> admit(login, right).isPresent();
     }
@@ -92,7 +86,7 @@ final class Access {
      * @throws MessageFailure when it may not
      */
     Caller toAll(ContainerRequestContext request) {
-        return admit(request, roles -> roles.contains(Role.ROOT))
+        return admit(Call.of(request), roles -> roles.contains(Role.ROOT))
                 .orElseThrow(() -> new MessageFailure(401, INSUFFICIENT));
     }
 
@@ -102,20 +96,19 @@ final class Access {
      * @throws MessageFailure when it may not
      */
     void toCluster(ContainerRequestContext request) {
-        if (admit(request, roles -> true).isEmpty()) {
+        if (admit(Call.of(request), roles -> true).isEmpty()) {
             throw new MessageFailure(401, INSUFFICIENT);
         }
     }
 
-    /** As below, and notes on the request who it was. */
-    private Optional<Caller> admit(ContainerRequestContext request, Predicate<List<Role>> right) {
-        Optional<Login> login = login(request);
-        login.ifPresent(claimed -> request.setProperty(CLAIMED, claimed.name));
+    /** As below, and notes on the call which user it was. */
+    private Optional<Caller> admit(Call call, Predicate<List<Role>> right) {
+        Optional<Login> login = login(call);
         Optional<Caller> caller = admit(login, right);
-        // Where everybody may come in, nobody has looked at the password.
-        boolean known = accounts.enabled() || replica.node().state().auth().enabled();
-        if (known && caller.isPresent()) {
-            login.ifPresent(proven -> request.setProperty(USER, proven.name));
+        if (login.isPresent()) {
+            // Where everybody may come in, nobody has looked at the password.
+            boolean checked = accounts.enabled() || replica.node().state().auth().enabled();
+            call.identify(login.get().name, checked && caller.isPresent());
         }
         return caller;
     }
@@ -143,10 +136,10 @@ final class Access {
     }
 
     /** Empty for a client that does not say who it is. */
-    private Optional<Login> login(ContainerRequestContext request) {
-        String header = request.getHeaderString("Authorization");
-        return header == null
-                ? names.of(request).map(name -> new Login(name, Optional.empty()))
+    private Optional<Login> login(Call call) {
+        String header = call.head().header("authorization");
+        return header.isEmpty()
+                ? names.of(call).map(name -> new Login(name, Optional.empty()))
                 : Optional.of(login(header));
     }
 

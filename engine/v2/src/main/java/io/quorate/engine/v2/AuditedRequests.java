@@ -1,6 +1,9 @@
 package io.quorate.engine.v2;
 
-import io.quorate.api.rest.Resources;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.quorate.api.grpc.GrpcPeer;
+import io.quorate.api.grpc.HttpRequest;
 import io.quorate.api.text.Bytes;
 import io.quorate.engine.calls.AuditTrail;
 import io.quorate.engine.calls.Client;
@@ -11,10 +14,7 @@ import jakarta.ws.rs.container.ContainerRequestContext;
 import jakarta.ws.rs.container.ContainerResponseContext;
 import jakarta.ws.rs.container.ContainerResponseFilter;
 
-import java.net.SocketAddress;
-import java.security.cert.Certificate;
 import java.time.temporal.ChronoUnit;
-import java.util.List;
 import java.util.Set;
 
 /** Tells the audit log of requests when they are answered; of a wait when it begins. */
@@ -32,39 +32,44 @@ final class AuditedRequests implements ContainerResponseFilter {
 
     @Override
     public void filter(ContainerRequestContext request, ContainerResponseContext answer) {
-        int status = answer.getStatus();
+        String index = answer.getHeaderString(Replica.INDEX);
+        answered(
+                Call.of(request),
+                answer.getStatus(),
+                index == null ? 0 : Long.parseUnsignedLong(index));
+    }
+
+    /**
+     * Tells of a request, if the log wants those of its kind.
+     *
+     * @param index of the tree that the answer is about; 0 for none
+     */
+    void answered(Call call, int status, long index) {
+        HttpRequest head = call.head();
         boolean refused = status == 401;
-        if (!trail.wants(!READS.contains(request.getMethod()), refused)) return;
-        String path = PercentCode.pathBytes(request.getUriInfo().getRequestUri().getRawPath());
+        if (!trail.wants(!READS.contains(head.method()), refused)) return;
+        String path = PercentCode.pathBytes(head.path());
         boolean isKey = path.startsWith(KEYS + "/");
         Targets targets = new Targets();
         if (isKey) targets.key(Bytes.toArray(path.substring(KEYS.length())));
         // Whom a client was not believed to be.
-        if (refused && request.getProperty(Access.CLAIMED) instanceof String name) {
-            targets.add("user", name);
-        }
-        Client client = client(request);
-        String index = answer.getHeaderString(Replica.INDEX);
+        if (refused) call.claimed().ifPresent(name -> targets.add("user", name));
+        Attributes connection = head.attributes();
+        Client client =
+                Client.of(
+                        connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+                        connection.get(GrpcPeer.CERTIFICATES));
         trail.add(
                 new AuditRecord(
                         replica.now().truncatedTo(ChronoUnit.MILLIS),
-                        request.getProperty(Access.USER) instanceof String user ? user : "",
+                        call.user(),
                         client.certificate(),
                         client.address(),
-                        request.getMethod()
-                                + " "
-                                + (isKey ? KEYS : Targets.cut(Bytes.toText(path))),
+                        head.method() + " " + (isKey ? KEYS : Targets.cut(Bytes.toText(path))),
                         targets.list(),
                         targets.further(),
-                        index == null ? 0 : Long.parseUnsignedLong(index),
+                        index,
                         Integer.toString(status),
                         ""));
-    }
-
-    @SuppressWarnings("unchecked")
-    private static Client client(ContainerRequestContext request) {
-        return Client.of(
-                (SocketAddress) request.getProperty(Resources.ADDRESS),
-                (List<Certificate>) request.getProperty(Resources.CERTIFICATES));
     }
 }

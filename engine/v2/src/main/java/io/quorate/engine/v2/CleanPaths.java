@@ -1,6 +1,7 @@
 package io.quorate.engine.v2;
 
-import io.quorate.api.rest.Resources;
+import io.quorate.api.grpc.HttpRequest;
+import io.quorate.api.rest.RawRequest;
 import io.quorate.engine.tree.TreePath;
 
 import jakarta.ws.rs.container.ContainerRequestContext;
@@ -8,7 +9,6 @@ import jakarta.ws.rs.container.ContainerRequestFilter;
 import jakarta.ws.rs.container.PreMatching;
 import jakarta.ws.rs.core.Response;
 
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -21,13 +21,12 @@ final class CleanPaths implements ContainerRequestFilter {
 
     @Override
     public void filter(ContainerRequestContext request) {
-        URI asked = request.getUriInfo().getRequestUri();
-        String path = PercentCode.pathBytes(asked.getRawPath());
+        HttpRequest asked = RawRequest.of(request).head();
+        String path = PercentCode.pathBytes(asked.path());
         String clean = TreePath.clean(path);
         String meant = path.endsWith("/") && !clean.equals("/") ? clean + "/" : clean;
         if (!meant.equals(path)) {
-            String query = (String) request.getProperty(Resources.QUERY);
-            request.abortWith(movedTo(meant, query, request.getMethod()));
+            request.abortWith(movedTo(meant, asked.query(), asked.method()));
         }
     }
 

@@ -4,7 +4,6 @@ import io.quorate.api.text.LogFields;
 
 import jakarta.ws.rs.NotAllowedException;
 import jakarta.ws.rs.WebApplicationException;
-import jakarta.ws.rs.core.MediaType;
 import jakarta.ws.rs.core.Response;
 import jakarta.ws.rs.ext.ExceptionMapper;
 
@@ -29,13 +28,7 @@ final class Failures implements ExceptionMapper<Throwable> {
     @Override
     public Response toResponse(Throwable thrown) {
         return switch (thrown) {
-            case KeyFailure failure ->
-                    Response.status(failure.status())
-                            .type(MediaType.APPLICATION_JSON_TYPE)
-                            .header(Replica.CLUSTER_ID, replica.clusterId())
-                            .header(Replica.INDEX, Long.toUnsignedString(failure.index))
-                            .entity(KeyJson.failure(failure).getBytes(StandardCharsets.UTF_8))
-                            .build();
+            case KeyFailure failure -> KeyAnswer.of(failure).response(replica).build();
             case MessageFailure failure -> answers.message(failure.status, failure.getMessage());
             case NotAllowedException other -> notAllowed(other.getResponse().getAllowedMethods());
             case WebApplicationException other -> plain(404, "404 page not found").build();

@@ -5,9 +5,6 @@ import io.quorate.engine.calls.CallLimits.Asked;
 import io.quorate.engine.calls.CallLimits.Use;
 import io.quorate.engine.state.EtcdError;
 
-import jakarta.ws.rs.container.ContainerRequestContext;
-import jakarta.ws.rs.core.Response;
-
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -27,13 +24,12 @@ final class KeyLimits {
      *
      * @throws KeyFailure for one that waited in vain
      */
-    Response within(ContainerRequestContext request, KeyRequest asked, Supplier<Response> work) {
+    KeyAnswer within(Call call, KeyRequest asked, Supplier<KeyAnswer> work) {
         if (limits.isEmpty()) return work.get();
-        Object user = request.getProperty(Access.USER);
-        Asked measures = new Measures(replica, user == null ? "" : user.toString(), asked);
+        Asked measures = new Measures(replica, call.user(), asked);
         try (Use use = limits.get().begin(measures).orElseThrow(KeyLimits::refusal)) {
-            Response answer = work.get();
-            if (answer.getEntity() instanceof String text) use.answered(text.length());
+            KeyAnswer answer = work.get();
+            use.answered(answer.json().length());
             return answer;
         }
     }

@@ -12,7 +12,7 @@ import io.quorate.engine.tree.TreeCommand;
 import io.quorate.engine.tree.TreeCommand.Expected;
 import io.quorate.engine.tree.TreePath;
 
-import jakarta.ws.rs.container.ContainerRequestContext;
+import jakarta.ws.rs.NotFoundException;
 
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -55,9 +55,9 @@ record KeyRequest(
      * @param time now, in nanoseconds since 1970
      * @throws KeyFailure for the first thing that is wrong
      */
-    static KeyRequest of(ContainerRequestContext request, long time) {
-        Parameters of = Parameters.of(request);
-        String key = key(request);
+    static KeyRequest of(Call call, long time) {
+        Parameters of = Parameters.of(call);
+        String key = key(call.head().path());
         long prevIndex = of.number("prevIndex", INDEX_NOT_A_NUMBER);
         long since = of.number("waitIndex", INDEX_NOT_A_NUMBER);
         boolean recursive = of.flag("recursive");
@@ -66,7 +66,7 @@ record KeyRequest(
         boolean directory = of.flag("dir");
         boolean quorum = of.flag("quorum");
         boolean stream = of.flag("stream");
-        if (wait && !request.getMethod().equals("GET")) {
+        if (wait && !call.head().method().equals("GET")) {
             throw KeyFailure.request(INVALID_FIELD, "\"wait\" can only be used with GET requests");
         }
         String prevValue = of.text("prevValue");
@@ -86,7 +86,7 @@ record KeyRequest(
         }
         return new KeyRequest(
                 key,
-                TreePath.clean(Tree.KEYS + "/" + key),
+                TreePath.clean(Tree.KEYS + key),
                 of.text("value"),
                 directory,
                 recursive,
@@ -102,9 +102,11 @@ record KeyRequest(
                 time);
     }
 
-    private static String key(ContainerRequestContext request) {
-        String raw = request.getUriInfo().getRequestUri().getRawPath();
+    private static String key(String raw) {
         String key = PercentCode.decodePath(raw.substring(PREFIX.length()));
+        // Jersey takes what follows a semicolon for a parameter of the name before it.
+        if (!key.isEmpty() && !key.startsWith("/")) throw new NotFoundException();
+        if (key.length() <= NAMES_MAX) return key;
         long names = key.chars().filter(c -> c == '/').count();
         if (key.length() > PATH_CHARS_MAX || names > NAMES_MAX) {
             throw KeyFailure.request(
@@ -113,6 +115,11 @@ record KeyRequest(
                             .formatted(key.length(), names, PATH_CHARS_MAX, NAMES_MAX));
         }
         return key;
+    }
+
+    /** Whether the answer is a change that may be yet to come; with a quorum etcd does not wait. */
+    boolean isWatch() {
+        return waits && !quorum;
     }
 
     TreeCommand put() {

@@ -143,7 +143,7 @@ public final class MembersResource {
     }
 
     private List<String> peerUrls(ContainerRequestContext request) {
-        String given = Optional.ofNullable(request.getHeaderString("Content-Type")).orElse("");
+        String given = Call.of(request).head().header("content-type");
         String type = given.split(";", 2)[0].strip().toLowerCase(Locale.ROOT);
         if (!type.equals(JSON)) {
             throw new MessageFailure(415, "Bad Content-Type " + type + ", accept " + JSON);

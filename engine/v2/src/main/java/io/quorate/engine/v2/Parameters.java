@@ -1,10 +1,7 @@
 package io.quorate.engine.v2;
 
-import io.quorate.api.rest.Resources;
+import io.quorate.api.grpc.HttpRequest;
 
-import jakarta.ws.rs.container.ContainerRequestContext;
-
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
@@ -43,30 +40,25 @@ final class Parameters {
     /**
      * @throws KeyFailure for a form or a query that cannot be read
      */
-    static Parameters of(ContainerRequestContext request) {
+    static Parameters of(Call call) {
         var parameters = new Parameters();
-        if (WITH_FORM.contains(request.getMethod()) && isForm(request)) {
-            parameters.add(form(request));
+        HttpRequest head = call.head();
+        if (WITH_FORM.contains(head.method()) && isForm(head.header("content-type"))) {
+            parameters.add(form(call.body()));
         }
-        parameters.add((String) request.getProperty(Resources.QUERY));
+        if (!head.query().isEmpty()) parameters.add(head.query());
         return parameters;
     }
 
-    private static boolean isForm(ContainerRequestContext request) {
-        String type = request.getHeaderString("Content-Type");
-        return type != null && type.split(";", 2)[0].strip().equalsIgnoreCase(FORM);
+    private static boolean isForm(String type) {
+        return type.equals(FORM) || type.split(";", 2)[0].strip().equalsIgnoreCase(FORM);
     }
 
-    private static String form(ContainerRequestContext request) {
-        try {
-            byte[] form = request.getEntityStream().readNBytes(FORM_BYTES_MAX + 1);
-            if (form.length > FORM_BYTES_MAX) {
-                throw KeyFailure.request(RequestError.INVALID_FORM, "http: POST too large");
-            }
-            return new String(form, StandardCharsets.ISO_8859_1);
-        } catch (IOException e) {
-            throw KeyFailure.request(RequestError.INVALID_FORM, "unexpected EOF");
+    private static String form(byte[] body) {
+        if (body.length > FORM_BYTES_MAX) {
+            throw KeyFailure.request(RequestError.INVALID_FORM, "http: POST too large");
         }
+        return new String(body, StandardCharsets.ISO_8859_1);
     }
 
     private void add(String pairs) {
@@ -111,7 +103,7 @@ final class Parameters {
 
     /** As above; false when it is missing. */
     boolean flag(String name) {
-        return truth(name, "invalid value for \"" + name + "\"").orElse(false);
+        return has(name) && truth(name, "invalid value for \"" + name + "\"").orElseThrow();
     }
 
     /**

@@ -10,9 +10,6 @@ import io.quorate.engine.tree.Tree;
 import io.quorate.engine.tree.TreeAnswer;
 import io.quorate.engine.tree.TreeCommand;
 
-import jakarta.ws.rs.core.MediaType;
-import jakarta.ws.rs.core.Response;
-
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
@@ -109,19 +106,5 @@ final class Replica {
             }
             throw e;
         }
-    }
-
-    /**
-     * Begins an answer of the keys.
-     *
-     * @param index of the tree that the answer is about
-     */
-    Response.ResponseBuilder answer(int status, long index) {
-        return Response.status(status)
-                .type(MediaType.APPLICATION_JSON_TYPE)
-                .header(CLUSTER_ID, clusterId())
-                .header(INDEX, Long.toUnsignedString(index))
-                .header("X-Raft-Index", node.committedIndex())
-                .header("X-Raft-Term", node.term());
     }
 }

@@ -47,10 +47,13 @@ public final class V2Api {
         var accounts = new Accounts(replica);
         var passwords = new Passwords(bcryptCost);
         var access = new Access(replica, accounts, new PasswordMemory(passwords), names);
+        var keys = new Keys(replica, access, new KeyLimits(oversight.limits(), replica));
+        var audit = oversight.audit().map(trail -> new AuditedRequests(trail, replica));
         List<Object> providers = new ArrayList<>();
+        providers.add(new NoNegotiation());
         providers.add(new CleanPaths());
         providers.add(new Failures(replica, answers));
-        oversight.audit().ifPresent(trail -> providers.add(new AuditedRequests(trail, replica)));
+        audit.ifPresent(providers::add);
         return new Resources(
                 List.of(
                         KeysResource.class,
@@ -59,12 +62,7 @@ public final class V2Api {
                         StatsResource.class,
                         AuthResource.class),
                 providers,
-                List.of(
-                        replica,
-                        answers,
-                        accounts,
-                        access,
-                        passwords,
-                        new KeyLimits(oversight.limits(), replica)));
+                List.of(replica, answers, accounts, access, passwords, keys),
+                new KeyShortcut(replica, keys, audit));
     }
 }

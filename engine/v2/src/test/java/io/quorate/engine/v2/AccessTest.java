@@ -6,6 +6,7 @@ import io.quorate.engine.state.AuthCommand;
 import io.quorate.engine.tokens.Passwords;
 
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -44,6 +45,10 @@ class AccessTest {
                 List.of(
                         "GET%s /v2/keys",
                         "PUT%s /v2/keys/a value=1",
+                        "GET%s /v2/keys/a",
+                        "DELETE%s /v2/keys/a",
+                        "POST%s /v2/keys/q value=1",
+                        "PUT%s /v2/keys/a%%20b value=1",
                         "GET%s /v2/keys/a?wait=true",
                         "GET%s /v2/members",
                         "GET%s /v2/machines",
@@ -68,6 +73,18 @@ class AccessTest {
         assertEquals(200, status("PUT@root:r /v2/keys/a value=1"));
         assertEquals(401, status("PUT@x:2 /v2/keys/a value=1"));
         assertEquals(401, status("GET /v2/keys/a"));
+    }
+
+    @Test
+    @Tag("VE-11")
+    void aClientThatMayNotIsToldToLogIn() {
+        enableV3();
+        assertEquals(
+                """
+                {"errorCode":110,"message":"The request requires user authentication",\
+                "cause":"Insufficient credentials","index":0}
+                """,
+                member.send("GET /v2/keys/a").body());
     }
 
     @Test

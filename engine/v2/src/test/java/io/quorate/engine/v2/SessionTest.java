@@ -12,14 +12,33 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 
 /** Sessions that were recorded with the real etcd 3.4: each request is answered to the letter. */
 class SessionTest {
     private static final String REQUEST = "> ";
+    private static final Pattern FIRST_LETTER = Pattern.compile("(?<= /v2/keys/)\\w");
 
     @ParameterizedTest
     @ValueSource(strings = {"keys.session", "auth.session"})
     void requestsAreAnsweredAsByEtcd(String file) throws IOException {
+        play(file, UnaryOperator.identity());
+    }
+
+    /** A key with an escape in it is the same key, but does not take the shortcut. */
+    @ParameterizedTest
+    @ValueSource(strings = {"keys.session", "auth.session"})
+    void theResourceAnswersAsTheShortcutDoes(String file) throws IOException {
+        play(file, request -> FIRST_LETTER.matcher(request).replaceFirst(SessionTest::escape));
+    }
+
+    private static String escape(MatchResult letter) {
+        return "%" + Integer.toHexString(letter.group().charAt(0));
+    }
+
+    private static void play(String file, UnaryOperator<String> spelling) throws IOException {
         List<Executable> checks = new ArrayList<>();
         try (TestMember member = new TestMember()) {
             String request = "";
@@ -28,7 +47,7 @@ class SessionTest {
                     request = line.substring(REQUEST.length());
                 } else if (!line.isEmpty() && !line.startsWith("#")) {
                     String asked = request;
-                    String answered = answer(member.send(request));
+                    String answered = answer(member.send(spelling.apply(request)));
                     checks.add(() -> assertEquals(line, answered, asked));
                 }
             }

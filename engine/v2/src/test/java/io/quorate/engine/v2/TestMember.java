@@ -55,12 +55,17 @@ final class TestMember implements AutoCloseable {
         this.api = V2Api.of(node, Passwords.COST_MIN, certificate -> Optional.empty(), oversight);
     }
 
-    /** Sends {@code METHOD[@USER:PASSWORD] PATH [BODY]}; a body in braces is JSON, others forms. */
-    Reply send(String line) {
+    /**
+     * Sends {@code METHOD[@USER:PASSWORD] PATH [BODY]}; a body in braces is JSON, others forms.
+     *
+     * @param first names and values of header fields that count before all others
+     */
+    Reply send(String line, String... first) {
         String[] words = line.split(" ", 3);
         String[] method = words[0].split("@", 2);
         byte[] body = (words.length < 3 ? "" : words[2]).getBytes(StandardCharsets.UTF_8);
-        List<String> fields = new ArrayList<>(List.of("host", "a"));
+        List<String> fields = new ArrayList<>(List.of(first));
+        fields.addAll(List.of("host", "a"));
         if (words.length == 3) {
             fields.add("content-type");
             fields.add(

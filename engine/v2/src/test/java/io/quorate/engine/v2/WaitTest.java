@@ -54,6 +54,7 @@ class WaitTest {
 
     @Test
     @Tag("V2-36")
+    @Tag("VE-28")
     void whatIsNoLongerKeptIsRefused() {
         for (int i = 0; i < 1000; i++) {
             member.send("PUT /v2/keys/a value=" + i);
