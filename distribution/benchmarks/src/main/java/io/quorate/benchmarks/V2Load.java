@@ -1,11 +1,18 @@
 package io.quorate.benchmarks;
 
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -13,8 +20,9 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Clients of the v2 API, each with a connection of HTTP/1.1 and a thread of its own, which sends
- * the next request when it has the answer to the last.
+ * Clients of the v2 API, each with a connection of HTTP/1.1, on which it sends the next request
+ * when it has the answer to the last. One thread serves them all, so that the measuring machine is
+ * left to the server.
  */
 final class V2Load implements Running {
     /** What the clients do. */
@@ -30,9 +38,17 @@ final class V2Load implements Running {
     private static final int ANSWER_BYTES_MAX = 64 << 10;
 
     private final CompletableFuture<Void> failed = new CompletableFuture<>();
-    private final List<Client> clients = new ArrayList<>();
-    private final Kind kind;
-    private final Setup setup;
+    private final SplittableRandom random = new SplittableRandom(0);
+    private final Selector selector = Selector.open();
+    private final int clients;
+    private final Thread thread;
+
+    /** By the number of their key. */
+    private final byte[][] requests;
+
+    /** Guarded by this. */
+    private final Histogram latencies = new Histogram();
+
     private volatile boolean measuring;
     private volatile boolean over;
 
@@ -42,19 +58,34 @@ final class V2Load implements Running {
      * @param ports of the members, which the clients are spread over
      */
     V2Load(Kind kind, Setup setup, List<Integer> ports) throws IOException {
-        this.kind = kind;
-        this.setup = setup;
-        for (int i = 0; i < setup.clients(); i++) {
-            clients.add(new Client(i, ports.get(i % ports.size())));
+        clients = setup.clients();
+        requests = new byte[setup.keys()][];
+        Arrays.setAll(requests, key -> request(kind, setup, key));
+        for (int i = 0; i < clients; i++) {
+            Client client = new Client(new JsonConnection(ports.get(i % ports.size())));
+            client.connection.socket().register(selector, SelectionKey.OP_READ, client);
+            client.ask();
         }
-        clients.forEach(client -> client.thread.start());
+        thread = Thread.ofPlatform().daemon().name("v2-clients").start(this::serve);
+    }
+
+    private void serve() {
+        try (selector) {
+            while (!over && !failed.isDone()) {
+                selector.select(key -> ((Client) key.attachment()).read());
+            }
+            for (SelectionKey key : selector.keys()) key.channel().close();
+        } catch (IOException e) {
+            failed.completeExceptionally(e);
+        }
     }
 
     /** Puts all keys, so that gets find something. */
     static void fill(Setup setup, int port) throws IOException {
         try (Socket socket = connect(port)) {
+            byte[] buffer = new byte[ANSWER_BYTES_MAX];
             for (int key = 0; key < setup.keys(); key++) {
-                exchange(socket, request(Kind.PUT, setup, key), new byte[ANSWER_BYTES_MAX]);
+                exchange(socket, request(Kind.PUT, setup, key), buffer);
             }
         }
     }
@@ -109,20 +140,18 @@ final class V2Load implements Running {
     }
 
     @Override
-    public Histogram end() {
+    public synchronized Histogram end() {
         measuring = false;
-        Histogram all = new Histogram();
-        for (Client client : clients) {
-            synchronized (client) {
-                all.add(client.latencies);
-            }
-        }
-        return all;
+        return latencies;
+    }
+
+    private synchronized void record(long nanos) {
+        if (measuring) latencies.record(nanos);
     }
 
     @Override
     public int closedLoops() {
-        return clients.size();
+        return clients;
     }
 
     @Override
@@ -133,43 +162,47 @@ final class V2Load implements Running {
     @Override
     public void drain() {
         over = true;
-        for (Client client : clients) {
-            try {
-                client.thread.join();
-            } catch (InterruptedException e) {
-                throw new IllegalStateException(e);
-            }
+        selector.wakeup();
+        try {
+            thread.join();
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
         }
     }
 
-    private final class Client {
-        private final Histogram latencies = new Histogram();
-        private final Thread thread;
-        private final Socket socket;
-        private final SplittableRandom random;
+    private final class Client extends ClientCall.Listener<byte[]> {
+        private final JsonConnection connection;
+        private long askedNanos;
 
-        Client(int number, int port) throws IOException {
-            random = new SplittableRandom(number);
-            socket = connect(port);
-            thread = Thread.ofPlatform().daemon().name("client").unstarted(this::run);
+        Client(JsonConnection connection) {
+            this.connection = connection;
         }
 
-        private void run() {
-            byte[] buffer = new byte[ANSWER_BYTES_MAX];
-            try (socket) {
-                while (!over) {
-                    byte[] request = request(kind, setup, random.nextInt(setup.keys()));
-                    long begin = System.nanoTime();
-                    exchange(socket, request, buffer);
-                    if (measuring) record(System.nanoTime() - begin);
-                }
+        void ask() {
+            askedNanos = System.nanoTime();
+            try {
+                connection.send(this, ByteBuffer.wrap(requests[random.nextInt(requests.length)]));
             } catch (IOException e) {
                 failed.completeExceptionally(e);
             }
         }
 
-        private synchronized void record(long nanos) {
-            latencies.record(nanos);
+        void read() {
+            try {
+                connection.read().ifPresent(Runnable::run);
+            } catch (IOException e) {
+                failed.completeExceptionally(e);
+            }
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            if (status.isOk()) {
+                record(System.nanoTime() - askedNanos);
+                ask();
+            } else {
+                failed.completeExceptionally(status.asException());
+            }
         }
     }
 }
