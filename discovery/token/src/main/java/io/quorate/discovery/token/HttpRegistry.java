@@ -3,6 +3,7 @@ package io.quorate.discovery.token;
 import io.quorate.api.text.JsonReader;
 
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -17,6 +18,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
  * A directory of the v2 API as a registry: {@code _config/size} and a key for each member (DS-01,
@@ -25,16 +29,18 @@ import java.util.Optional;
 final class HttpRegistry implements Registry {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
-    /** A service that went away without a word is found out in this time. */
-    private static final Duration LONG_PATIENCE = Duration.ofMinutes(2);
-
     private static final int KEY_NOT_FOUND = 100;
     private static final int NODE_EXISTS = 105;
 
     private final HttpClient client;
     private final String directory;
+    private final Duration longestWait;
 
-    HttpRegistry(HttpClient client, URI directory) {
+    /**
+     * @param longestWait for a change, after which the service is asked anew
+     */
+    HttpRegistry(HttpClient client, URI directory, Duration longestWait) {
+        this.longestWait = longestWait;
         this.client = client;
         String text = directory.toString();
         this.directory = text.endsWith("/") ? text.substring(0, text.length() - 1) : text;
@@ -62,9 +68,9 @@ final class HttpRegistry implements Registry {
 
     @Override
     public Page read() throws Unavailable, InterruptedException {
-        Answer size = ask(request("/_config/size", PATIENCE).GET());
+        Answer size = ask(request("/_config/size").GET());
         if (size.error == KEY_NOT_FOUND) return new Page(Optional.empty(), List.of(), size.index);
-        Answer all = ask(request("", PATIENCE).GET());
+        Answer all = ask(request("").GET());
         if (all.error == KEY_NOT_FOUND) {
             throw Meeting.refused("token not found", "make another one: " + sizeCommand());
         }
@@ -81,12 +87,12 @@ final class HttpRegistry implements Registry {
         String form = "value=" + URLEncoder.encode(member.value(), StandardCharsets.UTF_8);
         Answer answer =
                 ask(
-                        request("/" + member.id() + "?prevExist=false", PATIENCE)
+                        request("/" + member.id() + "?prevExist=false")
                                 .header("Content-Type", "application/x-www-form-urlencoded")
                                 .PUT(HttpRequest.BodyPublishers.ofString(form)));
         if (answer.error != NODE_EXISTS) return;
         // An earlier attempt of this member has come through, or its addresses are taken.
-        Answer there = ask(request("/" + member.id(), PATIENCE).GET());
+        Answer there = ask(request("/" + member.id()).GET());
         if (there.error == 0 && node(there.node).value.equals(member.value())) return;
         throw Meeting.refused(
                 "found duplicate id",
@@ -98,7 +104,7 @@ final class HttpRegistry implements Registry {
     public void awaitChange(long revision) throws Unavailable, InterruptedException {
         String query = "?recursive=true&wait=true&waitIndex=" + (revision + 1);
         try {
-            send(request(query, LONG_PATIENCE).GET());
+            send(request(query).GET(), longestWait);
         } catch (HttpTimeoutException e) {
             // Nothing has changed, or nobody is there: the next question will tell.
         } catch (IOException e) {
@@ -106,19 +112,33 @@ final class HttpRegistry implements Registry {
         }
     }
 
-    private HttpRequest.Builder request(String path, Duration patience) {
-        return HttpRequest.newBuilder(URI.create(directory + path)).timeout(patience);
+    private HttpRequest.Builder request(String path) {
+        return HttpRequest.newBuilder(URI.create(directory + path));
     }
 
-    private HttpResponse<String> send(HttpRequest.Builder request)
+    /**
+     * Waits so long for the whole answer. A request's own timeout would end with the head, which
+     * the v2 API sends as soon as a wait begins.
+     */
+    private HttpResponse<String> send(HttpRequest.Builder request, Duration patience)
             throws IOException, InterruptedException {
-        return client.send(request.build(), BodyHandlers.ofString(StandardCharsets.UTF_8));
+        var answer =
+                client.sendAsync(request.build(), BodyHandlers.ofString(StandardCharsets.UTF_8));
+        try {
+            return answer.get(patience.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            throw new HttpTimeoutException("request timed out");
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
+        } finally {
+            answer.cancel(true);
+        }
     }
 
     private Answer ask(HttpRequest.Builder request) throws Unavailable, InterruptedException {
         HttpResponse<String> response;
         try {
-            response = send(request);
+            response = send(request, PATIENCE);
         } catch (IOException e) {
             throw unavailable(e);
         }
@@ -128,7 +148,14 @@ final class HttpRegistry implements Registry {
         return answer(response);
     }
 
-    private static Unavailable unavailable(IOException e) {
+    private Unavailable unavailable(IOException e) {
+        if (e instanceof ConnectException) {
+            return new Unavailable(
+                    "cannot connect to "
+                            + URI.create(directory).getAuthority()
+                            + ", or to the proxy before it",
+                    e);
+        }
         String why = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
         return new Unavailable(why, e);
     }

@@ -2,10 +2,7 @@ package io.quorate.discovery.token;
 
 import io.quorate.api.client.ClientConfig;
 import io.quorate.api.client.Tls;
-import io.quorate.spi.discovery.DiscoveryEnv;
 import io.quorate.spi.discovery.DiscoveryException;
-import io.quorate.spi.discovery.DiscoveryProvider;
-import io.quorate.spi.discovery.Founders;
 import io.quorate.spi.plugin.Settings;
 
 import java.nio.file.Path;
@@ -17,33 +14,13 @@ import java.util.Optional;
  * The discovery {@code token}: members meet at a token among the keys of a running cluster (FL-37
  * to FL-46, D3-01 to D3-04).
  */
-public final class TokenDiscoveryProvider implements DiscoveryProvider {
+public final class TokenDiscoveryProvider extends MeetingProvider {
     private static final Duration HOUR = Duration.ofHours(1);
     private static final Duration RETRY = Duration.ofMillis(500);
-
-    private final Meeting.Sleep sleep;
-
-    public TokenDiscoveryProvider() {
-        this(Thread::sleep);
-    }
-
-    TokenDiscoveryProvider(Meeting.Sleep sleep) {
-        this.sleep = sleep;
-    }
 
     @Override
     public String name() {
         return "token";
-    }
-
-    @Override
-    public int spiMajor() {
-        return SPI_MAJOR;
-    }
-
-    @Override
-    public int spiMinor() {
-        return SPI_MINOR;
     }
 
     @Override
@@ -52,17 +29,14 @@ public final class TokenDiscoveryProvider implements DiscoveryProvider {
     }
 
     @Override
-    public Founders find(DiscoveryEnv env) {
-        Settings settings = env.settings();
+    Place place(Settings settings) {
         String token = settings.text("token", "");
         ClientConfig config = config(settings);
         settings.refuseUnknown();
         if (token.isEmpty()) {
             throw new DiscoveryException("there is no token; give one with --discovery-token");
         }
-        try (Registry registry = new ClusterRegistry(config, token)) {
-            return new Meeting(registry, env, token, sleep).founders();
-        }
+        return new Place(new ClusterRegistry(config, token), token);
     }
 
     private static ClientConfig config(Settings settings) {

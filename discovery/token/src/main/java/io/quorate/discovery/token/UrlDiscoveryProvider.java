@@ -1,10 +1,7 @@
 package io.quorate.discovery.token;
 
 import io.quorate.api.client.Tls;
-import io.quorate.spi.discovery.DiscoveryEnv;
 import io.quorate.spi.discovery.DiscoveryException;
-import io.quorate.spi.discovery.DiscoveryProvider;
-import io.quorate.spi.discovery.Founders;
 import io.quorate.spi.plugin.Settings;
 
 import java.io.IOException;
@@ -21,32 +18,15 @@ import java.util.Optional;
  * The discovery {@code url}: members meet at a URL, which is a token of a public registry or a
  * directory of any server with the keys of the v2 API (FX-03, DS-02 to DS-09).
  */
-public final class UrlDiscoveryProvider implements DiscoveryProvider {
+public final class UrlDiscoveryProvider extends MeetingProvider {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
 
-    private final Meeting.Sleep sleep;
-
-    public UrlDiscoveryProvider() {
-        this(Thread::sleep);
-    }
-
-    UrlDiscoveryProvider(Meeting.Sleep sleep) {
-        this.sleep = sleep;
-    }
+    /** A service that went away without a word is found out in this time. */
+    private static final Duration LONGEST_WAIT = Duration.ofMinutes(2);
 
     @Override
     public String name() {
         return "url";
-    }
-
-    @Override
-    public int spiMajor() {
-        return SPI_MAJOR;
-    }
-
-    @Override
-    public int spiMinor() {
-        return SPI_MINOR;
     }
 
     @Override
@@ -55,8 +35,7 @@ public final class UrlDiscoveryProvider implements DiscoveryProvider {
     }
 
     @Override
-    public Founders find(DiscoveryEnv env) {
-        Settings settings = env.settings();
+    Place place(Settings settings) {
         String url = settings.text("url", "");
         String proxy = settings.text("proxy", "");
         String trusted = settings.text("cacert", "");
@@ -73,10 +52,8 @@ public final class UrlDiscoveryProvider implements DiscoveryProvider {
             client.proxy(ProxySelector.of(new InetSocketAddress(at.getHost(), port)));
         }
         if ("https".equals(directory.getScheme())) trust(client, trusted);
-        try (Registry registry = new HttpRegistry(client.build(), directory)) {
-            // The whole URL tells the cluster from others (DS-08).
-            return new Meeting(registry, env, url, sleep).founders();
-        }
+        // The whole URL tells the cluster from others (DS-08).
+        return new Place(new HttpRegistry(client.build(), directory, LONGEST_WAIT), url);
     }
 
     private static URI uri(String text, String flag) {

@@ -2,6 +2,7 @@ package io.quorate.discovery.token;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.spi.discovery.DiscoveryException;
@@ -17,6 +18,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
@@ -101,6 +109,47 @@ class UrlDiscoveryTest {
         server.answer("GET /t/_config/size", "200 OK\n<html>Welcome</html>");
         String page = refused();
         assertTrue(page.contains("(discovery: bad discovery endpoint)"), page);
+    }
+
+    @Test
+    @Tag("DS-07")
+    @Tag("SD-17")
+    void aProxyIsAskedInThePlaceOfTheService() {
+        String url = "http://discovery.invalid/t";
+        var plugin = new UrlDiscoveryProvider();
+        Map<String, String> settings = Map.of("url", url, "proxy", server.url());
+        Asking asking = Asking.of("b", List.of("http://b:1"), plugin, settings);
+        self = Long.toHexString(asking.memberId(url));
+        String own = node(self, "b=http://b:1", 8);
+        server.answer("GET " + url + "/_config/size", SIZE.formatted("2"));
+        server.answer("GET " + url, directory(A, own));
+        server.answer(put().replace("PUT /t", "PUT " + url), "201 Created\n{\"node\":" + own + "}");
+        assertEquals("a=http://a:1,b=http://b:1", plugin.find(asking).toString());
+    }
+
+    /** The machine of a service that loses its power closes no connection. */
+    @Test
+    @Tag("DS-06")
+    void aWaitWhoseAnswerHasBegunEndsInTime() throws Exception {
+        try (ServerSocket service = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            Thread.ofVirtual().start(() -> beginAnAnswer(service));
+            URI url = URI.create("http://127.0.0.1:" + service.getLocalPort() + "/t");
+            try (var registry =
+                    new HttpRegistry(HttpClient.newHttpClient(), url, Duration.ofSeconds(1))) {
+                assertTimeoutPreemptively(Duration.ofSeconds(40), () -> registry.awaitChange(7));
+            }
+        }
+    }
+
+    private static void beginAnAnswer(ServerSocket service) {
+        String head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
+        try (Socket client = service.accept()) {
+            client.getInputStream().read();
+            client.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+            client.getInputStream().readAllBytes();
+        } catch (IOException e) {
+            // The client has given up, as it should.
+        }
     }
 
     @ParameterizedTest
