@@ -86,12 +86,9 @@ final class HttpExchange implements AutoCloseable {
         }
         int port = endpoint.getPort() >= 0 ? endpoint.getPort() : secure ? 443 : 80;
         String host = endpoint.getHost().replaceAll("[\\[\\]]", "");
-        InetAddress address = resolve(host);
-        socket = new Socket();
+        InetAddress[] addresses = resolve(host);
         try {
-            socket.setTcpNoDelay(true);
-            socket.setKeepAlive(true);
-            socket.connect(new InetSocketAddress(address, port), millisLeft(end));
+            reach(addresses, port);
             if (secure) socket = secured(socket, host, port, tls);
             in = new BufferedInputStream(socket.getInputStream());
         } catch (SocketTimeoutException e) {
@@ -105,9 +102,25 @@ final class HttpExchange implements AutoCloseable {
         }
     }
 
-    private static InetAddress resolve(String host) throws V2Failure {
+    /** Connects to the first address that does not refuse. */
+    private void reach(InetAddress[] addresses, int port) throws IOException {
+        for (int i = 0; ; i++) {
+            socket = new Socket();
+            socket.setTcpNoDelay(true);
+            socket.setKeepAlive(true);
+            try {
+                socket.connect(new InetSocketAddress(addresses[i], port), millisLeft(end));
+                return;
+            } catch (ConnectException | NoRouteToHostException e) {
+                socket.close();
+                if (i == addresses.length - 1) throw e;
+            }
+        }
+    }
+
+    private static InetAddress[] resolve(String host) throws V2Failure {
         try {
-            return InetAddress.getByName(host);
+            return InetAddress.getAllByName(host);
         } catch (UnknownHostException e) {
             throw new V2Failure(Stage.NOT_SENT, "dial tcp: lookup " + host + ": no such host");
         }

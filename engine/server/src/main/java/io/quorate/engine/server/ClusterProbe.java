@@ -6,7 +6,7 @@ import static java.lang.System.Logger.Level.WARNING;
 import io.quorate.api.listener.MemberUrl;
 import io.quorate.api.text.LogFields;
 import io.quorate.api.tls.TlsContexts;
-import io.quorate.api.tls.UnixUrl;
+import io.quorate.engine.node.PeerConnections;
 import io.quorate.engine.node.RunningCluster;
 import io.quorate.engine.state.Member;
 import io.quorate.engine.state.MemberJson;
@@ -58,12 +58,8 @@ final class ClusterProbe {
     }
 
     private RunningCluster get(MemberUrl peer) throws IOException {
-        HttpURLConnection connection =
-                UnixUrl.request(peer.text(), "/members", tls.map(TlsContexts::outgoing));
-        connection.setConnectTimeout((int) timeout.toMillis());
-        connection.setReadTimeout((int) timeout.toMillis());
-        connection.setInstanceFollowRedirects(false);
-        connection.setRequestProperty("Connection", "close");
+        var connections = new PeerConnections(timeout, tls.map(TlsContexts::outgoing));
+        HttpURLConnection connection = connections.open(peer.text(), "/members", request -> {});
         try (InputStream in = connection.getInputStream()) {
             String cluster = connection.getHeaderField("X-Etcd-Cluster-ID");
             if (cluster == null) throw new IOException("the answer names no cluster");

@@ -7,11 +7,15 @@ import io.quorate.spi.transport.Refusal;
 import io.quorate.spi.transport.TransportEnv;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.URI;
+import java.net.UnknownHostException;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 import javax.net.ssl.SSLException;
 
@@ -40,14 +44,11 @@ final class Dialer {
         Socket raw =
                 local.isPresent()
                         ? ChannelSocket.connect(local.get().file(), timeout)
-                        : carrier.socket(url);
+                        : connect(url);
         boolean done = false;
         try (var _ = deadlines.closing(raw, settings.connectTimeout().multipliedBy(2))) {
             raw.setTcpNoDelay(true);
             raw.setSoTimeout(timeout);
-            if (local.isEmpty()) {
-                raw.connect(new InetSocketAddress(url.getHost(), url.getPort()), timeout);
-            }
             Socket secured = PeerTls.connect(env, raw, url, carrier.applicationProtocols());
             Connection connection = welcomed(raw, secured, peer, url, lane);
             connection.readTimeout((int) settings.idleTimeout().toMillis());
@@ -67,6 +68,34 @@ final class Dialer {
                             .formatted(url, carrier.name()));
         } finally {
             if (!done) raw.close();
+        }
+    }
+
+    /** Tries the addresses of the host in turn: a peer may listen at one of them only. */
+    private Socket connect(URI url) throws IOException {
+        int timeout = (int) settings.connectTimeout().toMillis();
+        IOException first = null;
+        for (InetSocketAddress address : addresses(url)) {
+            Socket socket = carrier.socket(url);
+            try (var _ = deadlines.closing(socket, settings.connectTimeout().multipliedBy(2))) {
+                socket.connect(address, timeout);
+                return socket;
+            } catch (IOException e) {
+                socket.close();
+                if (first == null) first = e;
+            }
+        }
+        throw first;
+    }
+
+    private static List<InetSocketAddress> addresses(URI url) {
+        try {
+            return Stream.of(InetAddress.getAllByName(url.getHost()))
+                    .map(address -> new InetSocketAddress(address, url.getPort()))
+                    .toList();
+        } catch (UnknownHostException e) {
+            // A carrier may need the name only; the others say that it is unknown.
+            return List.of(InetSocketAddress.createUnresolved(url.getHost(), url.getPort()));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.quorate.engine.node.members;
 
 import io.quorate.api.tls.UnixUrl;
+import io.quorate.engine.node.PeerConnections;
 import io.quorate.engine.state.Member;
 
 import java.io.IOException;
@@ -22,16 +23,14 @@ public final class PeerRequests {
     /** The keys of a lease may be in it. */
     private static final int ANSWER_BYTES_MAX = 100 << 20;
 
-    private final Duration timeout;
-    private final Optional<SSLSocketFactory> secure;
+    private final PeerConnections connections;
 
     /**
      * @param timeout for a connection and for each part of an answer
      * @param secure for URLs with https; empty for the JVM's own
      */
     public PeerRequests(Duration timeout, Optional<SSLSocketFactory> secure) {
-        this.timeout = timeout;
-        this.secure = secure;
+        this.connections = new PeerConnections(timeout, secure);
     }
 
     /** An answer other than 200. */
@@ -56,7 +55,9 @@ public final class PeerRequests {
      * @throws IOException when there is none
      */
     public byte[] get(String url, String page, Map<String, String> headers) throws IOException {
-        HttpURLConnection connection = connection(url, page, headers);
+        HttpURLConnection connection =
+                connections.open(
+                        url, page, request -> headers.forEach(request::setRequestProperty));
         try {
             return answer(connection);
         } finally {
@@ -69,12 +70,18 @@ public final class PeerRequests {
             throws IOException {
         if (UnixUrl.of(url).isPresent()) {
             // Unlike those of the JDK, these connections leave a GET with a body a GET.
-            HttpURLConnection connection = connection(url, page, headers);
+            HttpURLConnection connection =
+                    connections.open(
+                            url, page, request -> headers.forEach(request::setRequestProperty));
             connection.getOutputStream().write(json.getBytes(StandardCharsets.UTF_8));
             return answer(connection);
         }
         return GetWithBody.ask(
-                URI.create(url + page), json, headers, (int) timeout.toMillis(), secure);
+                URI.create(url + page),
+                json,
+                headers,
+                (int) connections.timeout().toMillis(),
+                connections.secure());
     }
 
     /**
@@ -104,11 +111,17 @@ public final class PeerRequests {
      */
     private byte[] post(String url, String page, byte[] body, Map<String, String> headers)
             throws IOException {
-        HttpURLConnection connection = connection(url, page, headers);
-        connection.setRequestProperty("Content-Type", "application/protobuf");
-        connection.setRequestMethod("POST");
-        connection.setFixedLengthStreamingMode(body.length);
-        connection.setDoOutput(true);
+        HttpURLConnection connection =
+                connections.open(
+                        url,
+                        page,
+                        request -> {
+                            headers.forEach(request::setRequestProperty);
+                            request.setRequestProperty("Content-Type", "application/protobuf");
+                            request.setFixedLengthStreamingMode(body.length);
+                            request.setRequestMethod("POST");
+                            request.setDoOutput(true);
+                        });
         try {
             try (OutputStream out = connection.getOutputStream()) {
                 out.write(body);
@@ -117,17 +130,6 @@ public final class PeerRequests {
         } finally {
             connection.disconnect();
         }
-    }
-
-    private HttpURLConnection connection(String url, String page, Map<String, String> headers)
-            throws IOException {
-        HttpURLConnection connection = UnixUrl.request(url, page, secure);
-        connection.setConnectTimeout((int) timeout.toMillis());
-        connection.setReadTimeout((int) timeout.toMillis());
-        connection.setInstanceFollowRedirects(false);
-        connection.setRequestProperty("Connection", "close");
-        headers.forEach(connection::setRequestProperty);
-        return connection;
     }
 
     private static byte[] answer(HttpURLConnection connection) throws IOException {
