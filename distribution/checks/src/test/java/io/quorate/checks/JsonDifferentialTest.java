@@ -51,6 +51,7 @@ final class JsonDifferentialTest {
     @Tag("GW-20")
     @Tag("GW-21")
     @Tag("GW-24")
+    @Tag("LE-13")
     void everyCallIsAnsweredAsByEtcd() throws IOException, InterruptedException {
         String[] flags = {
             "--initial-advertise-peer-urls=" + PEER_URL, "--initial-cluster=m1=" + PEER_URL

@@ -25,6 +25,7 @@ final class RegistrationTest {
 
     @Test
     @Tag("GP-09")
+    @Tag("SD-60")
     @Tag("GP-10")
     void clientsAreToldOfAllProxiesAndOfNoMember() throws Exception {
         try (TestMember member = new TestMember();

@@ -18,10 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * A name server for tests (RFC 1035, RFC 2782): services and IPv4 addresses, on a UDP port of the
- * loopback address.
- */
+/** A name server for tests (RFC 1035, RFC 2782): services and IPv4 addresses, on a UDP port. */
 public final class NameServer implements AutoCloseable {
     private static final int ADDRESS = 1;
     private static final int SRV = 33;
@@ -45,14 +42,19 @@ public final class NameServer implements AutoCloseable {
     }
 
     /**
-     * A server on this port, 0 for any.
+     * A server on this port of the loopback address, 0 for any.
      *
      * @param services by their names, in lower case and without a dot at the end
      */
     public NameServer(int port, Map<String, List<Service>> services) throws IOException {
+        this(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), services);
+    }
+
+    /** A server at any address of its machine. */
+    public NameServer(InetSocketAddress address, Map<String, List<Service>> services)
+            throws IOException {
         this.services.putAll(services);
-        this.socket =
-                new DatagramSocket(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+        this.socket = new DatagramSocket(address);
         Thread.ofPlatform().daemon().name("name-server").start(this::serve);
     }
 
