@@ -33,13 +33,18 @@ final class CleanPaths implements ContainerRequestFilter {
     private static Response movedTo(String path, String query, String method) {
         String target = PercentCode.encodePath(path);
         String location = query.isEmpty() ? target : target + "?" + query;
-        var moved = Response.status(301).header("Location", location);
+        var moved = Response.status(301).header("Location", PercentCode.ascii(location));
         if (method.equals("HEAD")) {
             moved.header("Content-Type", HTML);
         } else if (method.equals("GET")) {
-            String link = location.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
+            String link =
+                    location.replace("&", "&amp;")
+                            .replace("<", "&lt;")
+                            .replace(">", "&gt;")
+                            .replace("\"", "&#34;")
+                            .replace("'", "&#39;");
             String page = "<a href=\"" + link + "\">Moved Permanently</a>.\n\n";
-            moved.type(HTML).entity(page.getBytes(StandardCharsets.UTF_8));
+            moved.type(HTML).entity(page.getBytes(StandardCharsets.ISO_8859_1));
         }
         return moved.build();
     }

@@ -57,6 +57,15 @@ final class PercentCode {
         return coded.toString();
     }
 
+    /** Bytes with escapes for those outside of ASCII, as Go writes the target of a redirect. */
+    static String ascii(String bytes) {
+        StringBuilder coded = new StringBuilder(bytes.length());
+        for (char c : bytes.toCharArray()) {
+            coded.append(c < 0x80 ? String.valueOf(c) : "%" + Integer.toHexString(c));
+        }
+        return coded.toString();
+    }
+
     private static byte[] bytes(String coded, boolean form) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(coded.length());
         for (int i = 0; i < coded.length(); i++) {

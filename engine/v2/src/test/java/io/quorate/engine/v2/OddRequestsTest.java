@@ -21,6 +21,15 @@ class OddRequestsTest {
         }
     }
 
+    /** A character is a byte here, as connections read them. */
+    @Test
+    void aRedirectKeepsItsQueryAndEscapesItAsGoDoes() {
+        TestMember.Reply moved = member.send("GET /v2/keys/.?a=\"\u00c3\u00a9'");
+        assertEquals("/v2/keys?a=\"%c3%a9'", moved.header("Location"));
+        assertEquals(
+                "<a href=\"/v2/keys?a=&#34;\u00e9&#39;\">Moved Permanently</a>.\n\n", moved.body());
+    }
+
     @Test
     void keysBeginBehindASlash() {
         assertEquals("404 page not found\n", member.send("PUT /v2/keys;a value=1").body());
