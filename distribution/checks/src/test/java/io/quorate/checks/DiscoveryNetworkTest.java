@@ -98,7 +98,11 @@ final class DiscoveryNetworkTest {
                     "lease " + lease + " keepalived with TTL(600)");
         }
         String old = "ETCDCTL_API=2 JDK_JAVA_OPTIONS=" + names + " " + Binaries.ownEtcdctl();
-        assertEquals("", client.run(old + " --endpoints http://infra0:2379 ls"));
+        assertEquals(
+                "",
+                client.run(
+                        old
+                                + " --timeout 1m --total-timeout 1m --endpoints http://infra0:2379 ls"));
     }
 
     @Test
@@ -204,6 +208,9 @@ final class DiscoveryNetworkTest {
     }
 
     private static String ctl(String words) {
-        return "NO_PROXY='*' " + Binaries.etcdctl37() + " --command-timeout=20s " + words;
+        return "NO_PROXY='*' "
+                + Binaries.etcdctl37()
+                + " --dial-timeout=20s --command-timeout=20s "
+                + words;
     }
 }

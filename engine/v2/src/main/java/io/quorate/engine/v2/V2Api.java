@@ -34,15 +34,19 @@ public final class V2Api {
             int bcryptCost,
             Function<X509Certificate, Optional<String>> certificateUser,
             Oversight oversight) {
+        var replica = new Replica(node, InstantSource.system());
+        return of(replica, bcryptCost, new ClientNames(certificateUser), oversight);
+    }
+
+    static HttpCalls of(Replica replica, int bcryptCost, ClientNames names, Oversight oversight) {
         return new RestCalls(
                 PATH,
                 Parameters.FORM_BYTES_MAX,
-                () -> resources(node, bcryptCost, new ClientNames(certificateUser), oversight));
+                () -> resources(replica, bcryptCost, names, oversight));
     }
 
     private static Resources resources(
-            Node node, int bcryptCost, ClientNames names, Oversight oversight) {
-        var replica = new Replica(node, InstantSource.system());
+            Replica replica, int bcryptCost, ClientNames names, Oversight oversight) {
         var answers = new Answers(replica);
         var accounts = new Accounts(replica);
         var passwords = new Passwords(bcryptCost);

@@ -3,6 +3,8 @@ package io.quorate.engine.v2;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.engine.calls.Oversight;
+
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -10,6 +12,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -40,7 +44,9 @@ class SessionTest {
 
     private static void play(String file, UnaryOperator<String> spelling) throws IOException {
         List<Executable> checks = new ArrayList<>();
-        try (TestMember member = new TestMember()) {
+        // The clock stands still, so that what is left of a life is the same on any machine.
+        try (TestMember member =
+                new TestMember(Oversight.NONE, InstantSource.fixed(Instant.now()))) {
             String request = "";
             for (String line : lines(file)) {
                 if (line.startsWith(REQUEST)) {

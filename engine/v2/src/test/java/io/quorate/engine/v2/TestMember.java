@@ -16,6 +16,7 @@ import io.quorate.engine.node.NodeListener;
 import io.quorate.engine.tokens.Passwords;
 
 import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -34,6 +35,10 @@ final class TestMember implements AutoCloseable {
     }
 
     TestMember(Oversight oversight) {
+        this(oversight, InstantSource.system());
+    }
+
+    TestMember(Oversight oversight, InstantSource clock) {
         var storage = new MemoryStorageProvider();
         this.node =
                 Node.start(
@@ -52,7 +57,8 @@ final class TestMember implements AutoCloseable {
                             }
                         });
         node.ready().orTimeout(30, TimeUnit.SECONDS).join();
-        this.api = V2Api.of(node, Passwords.COST_MIN, certificate -> Optional.empty(), oversight);
+        var nobody = new ClientNames(certificate -> Optional.empty());
+        this.api = V2Api.of(new Replica(node, clock), Passwords.COST_MIN, nobody, oversight);
     }
 
     /**
