@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A page of leases with their clocks, which the leader is asked for. A user sees a lease if it may
- * read all of its keys, as with etcd's API (LE-14).
+ * read all of its keys, as with etcd's API (LE-14); root alone sees those without keys.
  */
 record LeaseList(Node node) implements Question {
     private static final int PAGE = 25;
@@ -42,7 +42,7 @@ record LeaseList(Node node) implements Question {
         int at = Math.clamp(inquiry.arguments().number("from"), 0, ids.length);
         for (; at < ids.length && chosen.size() < PAGE && effort.mayGoOn(); at++) {
             List<byte[]> keys = node.state().leaseKeys(ids[at]);
-            if (!keys.stream().allMatch(inquiry.viewer()::mayRead)) continue;
+            if (!inquiry.viewer().mayKnowLeaseOf(keys)) continue;
             chosen.add(
                     new Chosen(
                             ids[at],

@@ -29,6 +29,14 @@ record Viewer(Caller caller, AuthState auth, List<KeySpan> readable) {
         return mayRead(KeySpan.only(key));
     }
 
+    /**
+     * Whether the id of a lease with these keys may be told. A user learns ids from the keys that
+     * it reads. A lease without keys could be anybody's, and its id is enough to revoke it.
+     */
+    boolean mayKnowLeaseOf(List<byte[]> keys) {
+        return keys.isEmpty() ? isRoot() : keys.stream().allMatch(this::mayRead);
+    }
+
     boolean mayWrite(byte[] key) {
         return isRoot() || !auth.rolesAllowing(caller.user(), key, true).isEmpty();
     }

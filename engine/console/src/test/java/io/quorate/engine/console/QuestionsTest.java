@@ -1,7 +1,9 @@
 package io.quorate.engine.console;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.text.Bytes;
 import io.quorate.backend.memory.MemoryStorageProvider;
@@ -162,6 +164,18 @@ class QuestionsTest {
         assertThrows(EtcdException.class, () -> Accounts.may(asking("user", "another")));
         assertThrows(
                 EtcdException.class, () -> new Support(null, null, null, null).answer(asking()));
+    }
+
+    @Test
+    void aUserHearsOnlyOfLeasesThatItsKeysName() {
+        assertTrue(asking().viewer().mayKnowLeaseOf(List.of()));
+
+        aliceReads("own", "");
+        Viewer alice = asking().viewer();
+        byte[] own = Bytes.toArray("own");
+        assertTrue(alice.mayKnowLeaseOf(List.of(own)));
+        assertFalse(alice.mayKnowLeaseOf(List.of(own, Bytes.toArray("other"))));
+        assertFalse(alice.mayKnowLeaseOf(List.of()));
     }
 
     @Test
