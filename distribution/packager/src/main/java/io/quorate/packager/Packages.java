@@ -33,7 +33,7 @@ final class Packages {
         Trees.write(control.resolve("control"), fill("control", words));
         Trees.write(control.resolve("conffiles"), CONFIGURATION + "\n");
         Trees.normalize(control);
-        for (String script : List.of("postinst", "prerm", "postrm")) {
+        for (String script : List.of("preinst", "postinst", "prerm", "postrm")) {
             Trees.write(control.resolve(script), fill(script, words));
             Trees.setMode(control.resolve(script), 0755);
         }
@@ -106,7 +106,7 @@ final class Packages {
     }
 
     /** A resource in which {@code @word@} stands for a word, and {@code @file.sh@} for a script. */
-    private static String fill(String resource, Map<String, String> words) {
+    static String fill(String resource, Map<String, String> words) {
         return PLACEHOLDER
                 .matcher(resource(resource))
                 .replaceAll(found -> {
