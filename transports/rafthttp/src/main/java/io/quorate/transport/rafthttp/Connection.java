@@ -12,9 +12,11 @@ import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -53,13 +55,25 @@ final class Connection implements Closeable {
         this.watch = local.deadlines().repeating(idle, this::cutIfStuck);
     }
 
+    /** Tries the addresses of the host in turn: a peer may listen at one of them only. */
     static Connection dial(Local local, URI url) throws IOException {
+        IOException first = null;
+        for (InetAddress address : InetAddress.getAllByName(url.getHost())) {
+            try {
+                return dial(local, url, address);
+            } catch (SocketException | SocketTimeoutException e) {
+                if (first == null) first = e;
+            }
+        }
+        throw first;
+    }
+
+    private static Connection dial(Local local, URI url, InetAddress address) throws IOException {
         Duration timeout = local.settings().connectTimeout();
         Socket raw = new Socket();
         try (var _ = local.deadlines().closing(raw, timeout.multipliedBy(2))) {
             raw.setTcpNoDelay(true);
-            raw.connect(
-                    new InetSocketAddress(url.getHost(), url.getPort()), (int) timeout.toMillis());
+            raw.connect(new InetSocketAddress(address, url.getPort()), (int) timeout.toMillis());
             return new Connection(local, raw, PeerTls.connect(local.env(), raw, url, List.of()));
         } catch (IOException | RuntimeException e) {
             raw.close();
