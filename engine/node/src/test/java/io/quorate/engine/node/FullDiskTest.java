@@ -301,6 +301,11 @@ class FullDiskTest {
             log(leader).empty();
             log(full).empty();
             await(caught);
+            // The leader's alarm had to wait for space too, and must not come behind its clearing.
+            for (Replica replica : List.of(leader, full, healthy)) {
+                until(() -> replica.node.state().alarms().size() == 2);
+            }
+            cluster.awaitTicks(3);
             disarm(healthy);
             await(healthy.put("k", "w"));
             assertTrue(cluster.allAgree());
@@ -324,6 +329,8 @@ class FullDiskTest {
             until(() -> full.node.appliedIndex() >= leader.node.committedIndex());
             int units = log(full).unitSizes().size() - before;
             assertTrue(units < missed / 10, "one by one they had waited here: " + units);
+            until(() -> full.node.state().alarms().contains(alarm(full.node)));
+            cluster.awaitTicks(3);
             disarm(leader);
             await(leader.put("k", "w"));
             assertTrue(cluster.allAgree());
