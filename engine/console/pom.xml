@@ -66,6 +66,20 @@
               </fileMappers>
             </configuration>
           </execution>
+          <execution>
+            <!-- By these files the bill of materials knows what is inside of our jar. -->
+            <id>origins</id>
+            <phase>generate-resources</phase>
+            <goals>
+              <goal>unpack-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeArtifactIds>htm,uplot</includeArtifactIds>
+              <includes>META-INF/maven/**/pom.properties</includes>
+              <outputDirectory>${project.build.outputDirectory}</outputDirectory>
+              <markersDirectory>${project.build.directory}/unpacked/origins</markersDirectory>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>

@@ -93,6 +93,11 @@ final class Containers implements AutoCloseable {
         return new Container(process);
     }
 
+    /** As {@code docker volume rm}. */
+    void removeVolume(String name) {
+        Shipped.sh(folder, "rm -r \"$1\"", name);
+    }
+
     private List<String> inside(List<String> variables, List<String> command) {
         List<String> words = words("chroot --userspec=" + Shipped.at(config, "User"));
         words.addAll(

@@ -124,7 +124,10 @@ class ImageTest {
     @Test
     @Tag("SD-36")
     @Tag("SD-69")
-    void theServicesOfTheComposeFileAreOneCluster() throws Exception {
+    @Tag("SD-70")
+    @Tag("SD-71")
+    @Tag("SD-73")
+    void theServicesOfTheComposeFileAreOneClusterWhoseMembersCanBeReplaced() throws Exception {
         Object file =
                 new Load(LoadSettings.builder().build())
                         .loadFromString(
@@ -133,6 +136,8 @@ class ImageTest {
         List<String> variables = new ArrayList<>(Shipped.texts(file, "x-member", "environment"));
         // A busy machine must not cost the leader its place.
         variables.add("ETCD_ELECTION_TIMEOUT=5000");
+        // Or each change of members would have to wait until all have been connected for 5 s.
+        variables.add("ETCD_STRICT_RECONFIG_CHECK=false");
         try (Containers containers = containers("a", "b", "c")) {
             List<Containers.Container> three = new ArrayList<>();
             for (String name : List.of("a", "b", "c")) {
@@ -157,7 +162,35 @@ class ImageTest {
                             .lines()
                             .filter(line -> line.contains(", started, "))
                             .count());
+
+            String command = (String) Shipped.at(file, "services", "c", "command");
+            removeAndAdd(three.getFirst(), three.getLast(), "c");
+            containers.removeVolume("c");
+            variables.add("ETCD_INITIAL_CLUSTER_STATE=existing");
+            var fresh = containers.run("c", "/etcd-data", variables, Containers.words(command));
+            assertEquals("foo\nbar\n", fresh.awaitReady().exec("etcdctl", "get", "foo"));
         }
+    }
+
+    private static void removeAndAdd(
+            Containers.Container stays, Containers.Container goes, String name)
+            throws InterruptedException {
+        String id =
+                stays.exec("etcdctl", "member", "list")
+                        .lines()
+                        .filter(line -> line.contains(", " + name + ", "))
+                        .findFirst()
+                        .orElseThrow()
+                        .split(",")[0];
+        // In an orderly stop it hands the lead over, if it has it.
+        assertEquals(0, goes.stop());
+        assertTrue(
+                stays.exec("etcdctl", "member", "remove", id).contains(" removed from cluster "));
+        String added =
+                stays.exec(
+                        "etcdctl", "member", "add", name, "--peer-urls=http://" + name + ":2380");
+        assertTrue(added.contains("ETCD_INITIAL_CLUSTER_STATE=\"existing\""), added);
+        assertTrue(stays.exec("etcdctl", "member", "list").contains(", unstarted, "));
     }
 
     @Test
@@ -167,6 +200,7 @@ class ImageTest {
                 List.of(
                         "libc",
                         "platform:openjdk@",
+                        "pkg:maven/org.webjars.npm/uplot@",
                         "pkg:maven/org.jetbrains.xodus/xodus-environment@")) {
             assertTrue(bill.contains(part), part);
         }
