@@ -15,7 +15,7 @@
 #
 # The usual start forks nothing: some processes more would take as long as the JVM itself.
 
-# The cache is mapped where it was made for: to move it, the JVM would read and copy all of it (ADR 28).
+# The cache is mapped where it was made for: to move it, the JVM would read and copy all of it (ADR 27).
 jvm="-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $jvm -XX:-UsePerfData -Xlog:disable -Xlog:all=error:stderr"
 jdk=${JAVA_HOME-}
 [ ! -e "$home/runtime/pinned" ] || jdk=

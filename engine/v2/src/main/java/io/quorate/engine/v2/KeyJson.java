@@ -12,7 +12,7 @@ import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 
 /** Answers of the keys as etcd's v2 API writes them, a line each. */
-public final class KeyJson {
+final class KeyJson {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
     /** Of how many levels below a node its children are told. */
@@ -29,17 +29,6 @@ public final class KeyJson {
 
     private KeyJson(long time) {
         this.time = time;
-    }
-
-    /**
-     * A node alone, without those below it.
-     *
-     * @param time from which on a remaining life is told, in nanoseconds since 1970
-     */
-    public static String node(String path, TreeNode node, long time) {
-        var answer = new KeyJson(time);
-        answer.node(path, node, node.modified(), Below.NOTHING);
-        return answer.json.toString();
     }
 
     /**
