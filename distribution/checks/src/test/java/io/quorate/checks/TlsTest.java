@@ -364,6 +364,17 @@ final class TlsTest {
                         .start();
         cluster.put("key", "value");
         Member a = cluster.member("a");
+        // To skip the verification is to ask for TLS, without any other flag.
+        List<String> get =
+                List.of(
+                        Binaries.ownEtcdctl().toString(),
+                        "--endpoints=" + a.endpoint(),
+                        "--insecure-skip-tls-verify",
+                        "--dial-timeout=60s",
+                        "--command-timeout=60s",
+                        "get",
+                        "key");
+        assertEquals("key\nvalue\n", Exec.run(get, Map.of(), "").out());
         Path fixtures = a.dataDir().resolve("fixtures/client");
         byte[] made = Files.readAllBytes(fixtures.resolve("cert.pem"));
         a.stop();

@@ -242,7 +242,7 @@ final class Session {
 
         Optional<Tls> tls() {
             boolean files = !(cert.isEmpty() && key.isEmpty() && cacert.isEmpty());
-            if (!files && serverName.isEmpty() && !wanted) return Optional.empty();
+            if (!files && serverName.isEmpty() && !wanted && !skipVerify) return Optional.empty();
             if (cert.isEmpty() != key.isEmpty()) {
                 throw Exit.badArguments(
                         "KeyFile and CertFile must both be present[key: "
