@@ -53,6 +53,10 @@ final class AllRun {
                                     + " --warm-up 8 --duration 2 --rounds 1"),
                     part("steady-1", "steady --members 1 --rate 5000 --warm-up 10 --duration 15"),
                     part("steady-3", "steady --warm-up 10 --duration 15"),
+                    part(
+                            "young-cluster",
+                            "load --members 3 --workloads put --clients 1,100 --connections 12"
+                                    + " --warm-up 10 --duration 5 --rounds 1"),
                     part("restart", "restart --warm-up 10 --duration 60"),
                     part("idle", "idle --warm-up 10 --duration 30"),
                     part("start", "start --rounds 5 --idle 3"),
@@ -73,7 +77,7 @@ final class AllRun {
                                     + " --rate 5000 --warm-up 8 --duration 5 --rounds 1"));
 
     /** What {@link #PARTS} take, with some room. */
-    static final Duration USUAL_TIME = Duration.ofMinutes(56);
+    static final Duration USUAL_TIME = Duration.ofMinutes(58);
 
     private static final List<String> SCALED = List.of("--warm-up", "--duration", "--idle");
     private static final int KEYS_LEAST = 10_000;
