@@ -81,13 +81,13 @@ final class Follower implements RoleSteps {
         var log = raft.log;
         if (m.index() < log.committed()) {
             // What is committed matches in any case; no need to look.
-            raft.send(Messages.appendAccepted(m.from(), raft.id, raft.term, log.committed()));
+            accept(raft, m, log.committed());
             return;
         }
         long matched =
                 log.maybeAppend(new EntryId(m.logTerm(), m.index()), m.entries(), m.commit());
         if (matched >= 0) {
-            raft.send(Messages.appendAccepted(m.from(), raft.id, raft.term, matched));
+            accept(raft, m, matched);
             return;
         }
         raft.trace.debug(
@@ -97,6 +97,11 @@ final class Follower implements RoleSteps {
         // (the end of Raft §5.3).
         var hint = log.findConflictByTerm(Math.min(m.index(), log.lastIndex()), m.logTerm());
         raft.send(Messages.appendRejected(m.from(), raft.id, raft.term, m.index(), hint));
+    }
+
+    private static void accept(Raft raft, Message append, long matched) {
+        if (Messages.isCommitNotice(append)) return;
+        raft.send(Messages.appendAccepted(append.from(), raft.id, raft.term, matched));
     }
 
     static void heartbeat(Raft raft, Message m) {
@@ -190,7 +195,9 @@ final class Follower implements RoleSteps {
                     "%x no leader at term %d; dropping index reading msg", raft.id, raft.term);
             return;
         }
-        raft.send(Messages.readIndex(raft.leader, sender(m), m.entries()));
+        // A member speaks for itself only, not for one whose request it passes on.
+        long followedTerm = raft.config.shortcuts() && sender(m) == raft.id ? raft.term : 0;
+        raft.send(Messages.readIndex(raft.leader, sender(m), followedTerm, m.entries()));
     }
 
     private long sender(Message m) {

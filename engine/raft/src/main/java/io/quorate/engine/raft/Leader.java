@@ -2,6 +2,7 @@ package io.quorate.engine.raft;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** The member that appends to the log and replicates it (Raft §5.3, figure 2 "Leaders"). */
 final class Leader implements RoleSteps {
@@ -241,6 +242,29 @@ final class Leader implements RoleSteps {
         }
     }
 
+    private void broadcastCommit() {
+        for (var member : raft.tracker.members()) {
+            if (member.id != raft.id) sendCommit(member);
+        }
+    }
+
+    /**
+     * Tells the commit index. A member that was sent all entries has nothing to answer that it does
+     * not answer to those; should that be lost, {@link #heartbeatAnswered} asks again.
+     */
+    private void sendCommit(Progress member) {
+        boolean sentAll =
+                member.state() == Progress.State.REPLICATE && member.next() > log.lastIndex();
+        if (raft.config.shortcuts() && sentAll && !member.isPaused()) {
+            raft.send(
+                    Messages.commitNotice(
+                            member.id, raft.id, raft.term, log.lastEntryId(), log.committed()));
+            member.sentCommit(log.committed());
+        } else {
+            sendAppend(member, true);
+        }
+    }
+
     /** Sends one append, or a snapshot where the log no longer reaches back; false if neither. */
     private boolean sendAppend(Progress member, boolean evenIfEmpty) {
         if (member.isPaused()) return false;
@@ -344,9 +368,9 @@ final class Leader implements RoleSteps {
         boolean other = member.id != raft.id;
         if (maybeCommit()) {
             releaseEarlyReads();
-            broadcastAppend();
+            broadcastCommit();
         } else if (other && member.canBumpCommit(log.committed())) {
-            sendAppend(member, true);
+            sendCommit(member);
         }
         if (!other) return;
         // The answer may have made room in the window for more than one message.
@@ -438,7 +462,8 @@ final class Leader implements RoleSteps {
     private void confirmRead(Message m) {
         boolean sure =
                 raft.tracker.isSingleton()
-                        || raft.config.readMode() == RaftConfig.ReadMode.LEASE_BASED;
+                        || raft.config.readMode() == RaftConfig.ReadMode.LEASE_BASED
+                        || isConfirmedBySender(m);
         if (sure) {
             answerRead(m, log.committed());
             return;
@@ -446,6 +471,17 @@ final class Leader implements RoleSteps {
         readOnly.add(m, log.committed());
         readOnly.acknowledge(raft.id, readOnly.round());
         broadcastHeartbeat();
+    }
+
+    /**
+     * A round of heartbeats shows that each of a majority was still in this term after the read had
+     * begun. The request shows that of its sender, and this leader knows it of itself: of up to
+     * three voters these two are a majority.
+     */
+    private boolean isConfirmedBySender(Message request) {
+        if (request.logTerm() != raft.term || request.from() == raft.id) return false;
+        var both = Map.of(raft.id, true, request.from(), true);
+        return raft.tracker.membership().voters().voteResult(both) == VoteResult.WON;
     }
 
     private void releaseEarlyReads() {

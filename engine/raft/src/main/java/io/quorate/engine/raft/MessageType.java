@@ -30,6 +30,9 @@ package io.quorate.engine.raft;
  * STORAGE_APPLY_RESP    state         entries applied
  * FORGET_LEADER         itself        be without a leader in this term
  * </pre>
+ *
+ * With {@link RaftConfig#shortcuts} an APP may say by its context that it wants no answer, and a
+ * READ_INDEX has its sender's term as logTerm.
  */
 public enum MessageType {
     HUP("MsgHup"),

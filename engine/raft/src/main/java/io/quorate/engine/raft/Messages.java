@@ -1,9 +1,11 @@
 package io.quorate.engine.raft;
 
+import java.util.Arrays;
 import java.util.List;
 
 /** Makes messages, each kind with the fields that it uses. */
 final class Messages {
+    private static final byte[] NOTICE = {1};
     private static final byte[] NO_CONTEXT = new byte[0];
 
     private Messages() {}
@@ -11,6 +13,27 @@ final class Messages {
     /** A message without content. */
     static Message plain(MessageType type, long to, long from, long term) {
         return make(type, to, from, term, 0, 0, List.of(), 0, null, false, 0, NO_CONTEXT);
+    }
+
+    /** An append without entries that wants no answer, unless it is rejected. */
+    static Message commitNotice(long to, long from, long term, EntryId previous, long commit) {
+        return make(
+                MessageType.APP,
+                to,
+                from,
+                term,
+                previous.term(),
+                previous.index(),
+                List.of(),
+                commit,
+                null,
+                false,
+                0,
+                NOTICE);
+    }
+
+    static boolean isCommitNotice(Message append) {
+        return Arrays.equals(append.context(), NOTICE);
     }
 
     static Message append(
@@ -140,8 +163,28 @@ final class Messages {
 
     /** A READ_INDEX; its context travels as the data of an entry. */
     static Message readIndex(long to, long from, List<Entry> context) {
+        return readIndex(to, from, 0, context);
+    }
+
+    /**
+     * @param followedTerm the term in which {@code from} followed after the read had begun; 0 if
+     *     unknown. It is not the message's term, which must be 0 for a member of etcd to pass the
+     *     message on
+     */
+    static Message readIndex(long to, long from, long followedTerm, List<Entry> context) {
         return make(
-                MessageType.READ_INDEX, to, from, 0, 0, 0, context, 0, null, false, 0, NO_CONTEXT);
+                MessageType.READ_INDEX,
+                to,
+                from,
+                0,
+                followedTerm,
+                0,
+                context,
+                0,
+                null,
+                false,
+                0,
+                NO_CONTEXT);
     }
 
     static Message readIndexAnswer(long to, long from, long term, long index, List<Entry> context) {

@@ -34,6 +34,9 @@ import java.util.random.RandomGenerator;
  *     this member, in the same {@link Ready} that stores them. Only without asynchronous storage
  *     writes, and only for callers that apply after they stored. Off by default: then whatever was
  *     applied here is in the log here
+ * @param shortcuts whether this member spares messages that etcd's Raft sends (ADR 28): it asks for
+ *     no answer to a new commit index, and its requests for a read index count as answers to a
+ *     heartbeat. Members with and without go together
  */
 public record RaftConfig(
         long id,
@@ -55,7 +58,8 @@ public record RaftConfig(
         Trace trace,
         ReadMode readMode,
         boolean disableConfChangeValidation,
-        boolean applyUnstableEntries) {
+        boolean applyUnstableEntries,
+        boolean shortcuts) {
     /** How a leader makes sure that it still leads before it answers a read (§6.4). */
     public enum ReadMode {
         /** A majority answers a heartbeat sent after the read arrived. */
@@ -95,7 +99,10 @@ public record RaftConfig(
         }
     }
 
-    /** Settings with safe reads, checked membership changes, and only stable entries applied. */
+    /**
+     * Settings with safe reads, checked membership changes, only stable entries applied, and
+     * shortcuts.
+     */
     public RaftConfig(
             long id,
             int electionTicks,
@@ -134,7 +141,8 @@ public record RaftConfig(
                 trace,
                 ReadMode.SAFE,
                 false,
-                false);
+                false,
+                true);
     }
 
     private static void check(boolean good, String message) {

@@ -222,7 +222,8 @@ final class Group {
                 c.trace(),
                 readMode,
                 false,
-                false);
+                false,
+                c.shortcuts());
     }
 
     Member get(long id) {

@@ -246,7 +246,8 @@ final class TranscriptGroup {
                         ? RaftConfig.ReadMode.SAFE
                         : RaftConfig.ReadMode.LEASE_BASED,
                 command.flag("disable-conf-change-validation"),
-                !async);
+                !async,
+                false);
     }
 
     private void proposeConfChange(Transcript.Command command)
