@@ -21,5 +21,10 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-transport</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
  * of TCP are taken and have no effect. One thread may read while another writes; any thread may
  * close.
  */
-public final class ChannelSocket extends Socket {
+public class ChannelSocket extends Socket {
     private final SocketChannel channel;
     private final InputStream in = new In();
     private final OutputStream out = new Out();
@@ -52,6 +52,19 @@ public final class ChannelSocket extends Socket {
             channel.close();
             throw e;
         }
+    }
+
+    /**
+     * Waits for at least one byte, within {@link #getSoTimeout}; returns how many came, or -1 at
+     * the end.
+     */
+    protected int read(ByteBuffer target) throws IOException {
+        return within(readMillis, () -> channel.read(target));
+    }
+
+    /** Takes all the bytes; the buffer is the caller's again afterwards. */
+    protected void write(ByteBuffer bytes) throws IOException {
+        while (bytes.hasRemaining()) channel.write(bytes);
     }
 
     private interface Blocking<T> {
@@ -230,12 +243,12 @@ public final class ChannelSocket extends Socket {
         public int read(byte[] bytes, int offset, int length) throws IOException {
             Objects.checkFromIndexSize(offset, length, bytes.length);
             if (length == 0) return 0;
-            return within(readMillis, () -> channel.read(ByteBuffer.wrap(bytes, offset, length)));
+            return ChannelSocket.this.read(ByteBuffer.wrap(bytes, offset, length));
         }
 
         @Override
         public void close() throws IOException {
-            channel.close();
+            ChannelSocket.this.close();
         }
     }
 
@@ -247,13 +260,12 @@ public final class ChannelSocket extends Socket {
 
         @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
-            ByteBuffer buffer = ByteBuffer.wrap(bytes, offset, length);
-            while (buffer.hasRemaining()) channel.write(buffer);
+            ChannelSocket.this.write(ByteBuffer.wrap(bytes, offset, length));
         }
 
         @Override
         public void close() throws IOException {
-            channel.close();
+            ChannelSocket.this.close();
         }
     }
 }

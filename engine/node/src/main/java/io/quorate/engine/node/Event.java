@@ -16,8 +16,8 @@ sealed interface Event {
     /** Somebody wants a linearizable point. */
     record Read(ReadIndexQueue.Waiter waiter) implements Event {}
 
-    /** A message from another member. */
-    record Step(Message message) implements Event {}
+    /** Messages that came together from another member. */
+    record Step(List<Message> messages) implements Event {}
 
     /** A snapshot of another member has come in. */
     record Arrived(ArrivedSnapshot snapshot) implements Event {}

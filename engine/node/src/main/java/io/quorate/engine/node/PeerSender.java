@@ -14,12 +14,19 @@ interface PeerSender {
                 }
 
                 @Override
+                public void flush() {}
+
+                @Override
                 public void sendSnapshot(Message message, ReadView view) {
                     throw new AssertionError("a single member has no peer for a snapshot");
                 }
             };
 
+    /** The message leaves with the next {@link #flush}. */
     void send(Message message);
+
+    /** Sends what there is for each member at once. */
+    void flush();
 
     /**
      * Sends a snapshot; an {@link Event.SnapshotSent} follows in any case.

@@ -22,7 +22,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.URI;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,6 +59,10 @@ final class Peers implements PeerSender, AutoCloseable {
     private final AppendStatistics appends;
     private final SnapshotFormat format;
     private final Transport transport;
+
+    // Raft thread only: what waits for the flush, by member.
+    private final Map<Long, List<byte[]>> unsent = new LinkedHashMap<>();
+
     // Guarded by this: the peers that the transport has.
     private final Map<Long, Peer> known = new HashMap<>();
     private final Semaphore receiving = new Semaphore(1);
@@ -156,7 +162,13 @@ final class Peers implements PeerSender, AutoCloseable {
     public void send(Message message) {
         byte[] bytes = MessageCodec.encode(message);
         appends.sent(message, bytes.length);
-        transport.send(message.to(), bytes);
+        unsent.computeIfAbsent(message.to(), to -> new ArrayList<>()).add(bytes);
+    }
+
+    @Override
+    public void flush() {
+        unsent.forEach(transport::sendAll);
+        unsent.clear();
     }
 
     @Override
@@ -243,11 +255,22 @@ final class Peers implements PeerSender, AutoCloseable {
 
         @Override
         public void received(long from, byte[] bytes) {
+            receivedAll(from, List.of(bytes));
+        }
+
+        @Override
+        public void receivedAll(long from, List<byte[]> encoded) {
+            List<Message> messages = new ArrayList<>(encoded.size());
+            for (byte[] bytes : encoded) decode(from, bytes, messages);
+            if (!messages.isEmpty()) raft.accept(new Event.Step(messages));
+        }
+
+        private void decode(long from, byte[] bytes, List<Message> target) {
             try {
                 Message message = MessageCodec.decode(bytes);
                 if (message.to() == identity.memberId()) {
                     appends.received(message, bytes.length);
-                    raft.accept(new Event.Step(message));
+                    target.add(message);
                 }
             } catch (IllegalArgumentException e) {
                 once(from, "dropped a message that this release does not know: " + e.getMessage());

@@ -69,6 +69,7 @@ final class RaftLoop implements Loop {
     private final LogCutter cutter;
     private final Deque<PendingProposal> waiting = new ArrayDeque<>();
     private final List<LeaderTransfer> transfers = new ArrayList<>();
+    private final HeldProposals forwarded = new HeldProposals();
     private final LogWrites writes;
     private final long startCommit;
     private final OutgoingSnapshots snapshots;
@@ -216,6 +217,7 @@ final class RaftLoop implements Loop {
                 handle(event);
             }
             work();
+            peers.flush();
             if (!stopping) {
                 return true;
             }
@@ -257,7 +259,7 @@ final class RaftLoop implements Loop {
         switch (event) {
             case Event.Propose(PendingProposal proposal) -> waiting.add(proposal);
             case Event.Read(ReadIndexQueue.Waiter waiter) -> reads.add(waiter);
-            case Event.Step(Message message) -> stepPeer(message);
+            case Event.Step(List<Message> messages) -> messages.forEach(this::stepPeer);
             case Event.Arrived(ArrivedSnapshot snapshot) -> arrived(snapshot);
             case Event.Installed(Applied at) -> installed(at);
             case Event.SnapshotSent(long to, boolean received) -> {
@@ -283,7 +285,6 @@ final class RaftLoop implements Loop {
         }
     }
 
-    /** Proposals that another member forwards are dropped without a leader; it asks again. */
     private void stepPeer(Message message) {
         // Entries would pile up in the heap. The leader finds out what is missing when there is
         // space; its heartbeats keep it known.
@@ -295,7 +296,7 @@ final class RaftLoop implements Loop {
         try {
             raft.step(message);
         } catch (ProposalDroppedException e) {
-            LOG.log(System.Logger.Level.DEBUG, "dropped a forwarded proposal");
+            forwarded.add(message);
         }
     }
 
@@ -305,6 +306,7 @@ final class RaftLoop implements Loop {
         long now = nanoTime.getAsLong();
         proposals.expire(now, seams::timeout);
         waiting.removeIf(proposal -> !proposals.isWaitedFor(proposal));
+        forwarded.tick();
         snapshots.tick();
         reads.tick(raft, now);
         transfers.removeIf(transfer -> transfer.isLate(now));
@@ -512,6 +514,7 @@ final class RaftLoop implements Loop {
                 reads.leaderChanged();
             }
             lastLeader = soft.leader();
+            forwarded.take().forEach(this::stepPeer);
             transfers.removeIf(transfer -> transfer.succeeded(soft.leader()));
             leaderElected = OptionalLong.of(nanoTime.getAsLong());
         }

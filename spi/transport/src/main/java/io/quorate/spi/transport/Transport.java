@@ -40,6 +40,14 @@ public interface Transport extends AutoCloseable {
     void send(long to, byte[] message);
 
     /**
+     * As {@link #send} for each in turn. A transport may put them into one write. The list stays
+     * the caller's.
+     */
+    default void sendAll(long to, List<byte[]> messages) {
+        for (byte[] message : messages) send(to, message);
+    }
+
+    /**
      * Streams a snapshot to a peer, beside the messages. Returns at once; the body is written from
      * a thread of the transport.
      *

@@ -4,6 +4,7 @@ import io.quorate.spi.plugin.Stable;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -23,6 +24,14 @@ public interface TransportHandler {
 
     /** A message came. Must return soon. */
     void received(long from, byte[] message);
+
+    /**
+     * As {@link #received} for each in turn. A transport may tell of messages that came together
+     * this way, and the member then answers them together. The list stays the caller's.
+     */
+    default void receivedAll(long from, List<byte[]> messages) {
+        for (byte[] message : messages) received(from, message);
+    }
 
     /**
      * A snapshot comes. Takes it in on the calling thread, which may block; the sender is told that

@@ -48,6 +48,15 @@ public interface Carrier extends AutoCloseable {
     }
 
     /**
+     * Whether its sockets are those of the system, and a write to its pipes waits for nothing but
+     * the socket. Then the thread that has a message writes it, and wakes no other; {@link #socket}
+     * is not asked for such connections.
+     */
+    default boolean writesStraightThrough() {
+        return false;
+    }
+
+    /**
      * Begins a connection to a member.
      *
      * @param raw connected, below TLS if there is any

@@ -11,6 +11,9 @@ final class Connection implements AutoCloseable {
     private final ReentrantLock writing = new ReentrantLock();
     private final AtomicBoolean closed = new AtomicBoolean();
 
+    // Set before another thread gets the connection; null where writes wait.
+    private SpillingSocket spilling;
+
     Connection(Pipe pipe) {
         this.pipe = pipe;
         this.wire = new Wire(pipe.in(), pipe.out());
@@ -30,6 +33,22 @@ final class Connection implements AutoCloseable {
         } finally {
             writing.unlock();
         }
+    }
+
+    /** From now on a write does not wait, and is sent for sure only after {@link #drain}. */
+    void spillTo(SpillingSocket below) {
+        below.spillFromNowOn();
+        spilling = below;
+    }
+
+    /** Whether a write would not wait, and all before it are with the system. */
+    boolean isWritable() {
+        return spilling != null && !spilling.hasSpill() && !closed();
+    }
+
+    /** Waits until the system has taken what was spilled. */
+    void drain() throws IOException {
+        if (spilling != null) spilling.drain();
     }
 
     /** A read that waits longer than this fails; 0 waits for ever. */

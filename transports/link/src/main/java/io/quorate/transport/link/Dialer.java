@@ -13,6 +13,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.URI;
 import java.net.UnknownHostException;
+import java.nio.channels.SocketChannel;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -40,14 +41,10 @@ final class Dialer {
      */
     Connection dial(Peer peer, URI url, Hello.Lane lane) throws IOException {
         int timeout = (int) settings.connectTimeout().toMillis();
-        Optional<UnixUrl> local = UnixUrl.of(url.toString());
-        Socket raw =
-                local.isPresent()
-                        ? ChannelSocket.connect(local.get().file(), timeout)
-                        : connect(url);
+        Socket raw = connect(url, lane == Hello.Lane.MESSAGES && carrier.writesStraightThrough());
         boolean done = false;
         try (var _ = deadlines.closing(raw, settings.connectTimeout().multipliedBy(2))) {
-            raw.setTcpNoDelay(true);
+
             raw.setSoTimeout(timeout);
             Socket secured = PeerTls.connect(env, raw, url, carrier.applicationProtocols());
             Connection connection = welcomed(raw, secured, peer, url, lane);
@@ -71,14 +68,24 @@ final class Dialer {
         }
     }
 
-    /** Tries the addresses of the host in turn: a peer may listen at one of them only. */
-    private Socket connect(URI url) throws IOException {
+    private Socket connect(URI url, boolean spilling) throws IOException {
         int timeout = (int) settings.connectTimeout().toMillis();
+        Optional<UnixUrl> local = UnixUrl.of(url.toString());
+        Socket socket =
+                local.isPresent()
+                        ? ChannelSocket.connect(local.get().file(), timeout)
+                        : connectToHost(url, spilling, timeout);
+        return spilling ? new SpillingSocket(socket.getChannel()) : socket;
+    }
+
+    /** Tries the addresses of the host in turn: a peer may listen at one of them only. */
+    private Socket connectToHost(URI url, boolean withChannel, int timeout) throws IOException {
         IOException first = null;
         for (InetSocketAddress address : addresses(url)) {
-            Socket socket = carrier.socket(url);
+            Socket socket = withChannel ? SocketChannel.open().socket() : carrier.socket(url);
             try (var _ = deadlines.closing(socket, settings.connectTimeout().multipliedBy(2))) {
                 socket.connect(address, timeout);
+                socket.setTcpNoDelay(true);
                 return socket;
             } catch (IOException e) {
                 socket.close();
@@ -107,6 +114,7 @@ final class Dialer {
                             carrier.connect(
                                     raw, secured.getInputStream(), secured.getOutputStream(), url));
             greet(connection.wire(), peer, lane);
+            if (raw instanceof SpillingSocket socket) connection.spillTo(socket);
             return connection;
         } catch (SocketException | SSLException e) {
             throw PeerTls.explained(secured, e);

@@ -6,6 +6,7 @@ import io.quorate.spi.transport.TransportHandler;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
@@ -33,6 +34,11 @@ public final class Gate implements TransportHandler, AutoCloseable {
     @Override
     public void received(long from, byte[] message) {
         pass(() -> handler.received(from, message));
+    }
+
+    @Override
+    public void receivedAll(long from, List<byte[]> messages) {
+        pass(() -> handler.receivedAll(from, messages));
     }
 
     /** Not waited for: its stream fails when the connections are cut. */

@@ -14,6 +14,7 @@ import java.io.SequenceInputStream;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -241,15 +242,20 @@ final class Incoming implements Runnable, AutoCloseable {
     }
 
     private void messages(Connection connection) throws IOException {
+        List<byte[]> together = new ArrayList<>();
         while (true) {
             Wire.Frame frame = connection.wire().read(Wire.FRAME_BYTES_MAX);
             switch (frame.kind()) {
                 case MESSAGE -> {
                     env.metrics().received(from, frame.payload().length);
-                    handler.received(from, frame.payload());
+                    together.add(frame.payload());
                 }
                 case PING -> connection.send(Wire.Kind.PONG, frame.payload());
                 default -> throw new IOException("among messages came " + frame.kind());
+            }
+            if (!together.isEmpty() && !connection.wire().hasFrame()) {
+                handler.receivedAll(from, together);
+                together.clear();
             }
         }
     }

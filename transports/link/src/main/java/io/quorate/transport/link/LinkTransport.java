@@ -133,8 +133,13 @@ public final class LinkTransport implements Transport {
 
     @Override
     public void send(long to, byte[] message) {
+        sendAll(to, List.of(message));
+    }
+
+    @Override
+    public void sendAll(long to, List<byte[]> messages) {
         PeerLink link = links.get(to);
-        if (link != null) link.send(message);
+        if (link != null) link.send(messages);
     }
 
     @Override

@@ -20,6 +20,7 @@ public final class MessageQueue {
     private long bytes;
     private boolean open = true;
     private boolean ended;
+    private boolean nudged;
 
     public MessageQueue(long bytesMax, int countMax) {
         this.bytesMax = bytesMax;
@@ -51,12 +52,45 @@ public final class MessageQueue {
     public boolean take(List<byte[]> target, long nanos) throws InterruptedException {
         lock.lock();
         try {
-            long left = nanos;
-            while (messages.isEmpty() && !ended && left > 0) left = offered.awaitNanos(left);
+            await(nanos);
             target.addAll(messages);
             messages.clear();
             bytes = 0;
             return !ended;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Waits up to {@code nanos} for a message, the end or a {@link #nudge}. */
+    void await(long nanos) throws InterruptedException {
+        lock.lock();
+        try {
+            long left = nanos;
+            while (messages.isEmpty() && !ended && !nudged && left > 0) {
+                left = offered.awaitNanos(left);
+            }
+            nudged = false;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Ends the present or the next wait for a message. */
+    void nudge() {
+        lock.lock();
+        try {
+            nudged = true;
+            offered.signal();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    boolean isEmpty() {
+        lock.lock();
+        try {
+            return messages.isEmpty();
         } finally {
             lock.unlock();
         }

@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.locks.ReentrantLock;
 
 import javax.net.ssl.SSLException;
 
@@ -31,6 +32,10 @@ import javax.net.ssl.SSLException;
  * A second thread reads the answers to pings; when none comes for too long it cuts the connection,
  * which also ends a write that hangs.
  *
+ * <p>While nothing waits, the sender writes short messages by itself, if the connection can take
+ * them without waiting: to wake the link's thread costs as much as the write. That thread is then
+ * for pings, long messages and slow peers.
+ *
  * <p>The thread is one of the platform. A virtual one that waits for a socket is woken by a poller,
  * which itself has to be woken, then by a carrier; on the way of a put to a follower and back that
  * is half of the processor time, and a third of the wait of a lone client.
@@ -38,12 +43,21 @@ import javax.net.ssl.SSLException;
 final class PeerLink {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.link");
 
+    /** To sum and encrypt more would keep the sender longer than to wake the link's thread. */
+    private static final int DIRECT_BYTES_MAX = 32 << 10;
+
     private final Peer peer;
     private final TransportEnv env;
     private final LinkSettings settings;
     private final TransportHandler handler;
     private final Dialer dialer;
     private final MessageQueue queue;
+
+    /**
+     * Held from taking messages to their flush, so that none overtakes. Senders never wait for it.
+     */
+    private final ReentrantLock writing = new ReentrantLock();
+
     private volatile Connection connection;
     private volatile boolean connected;
     private volatile boolean ended;
@@ -72,8 +86,39 @@ final class PeerLink {
         return peer;
     }
 
-    /** See {@link io.quorate.spi.transport.Transport#send}. */
-    void send(byte[] message) {
+    /** See {@link io.quorate.spi.transport.Transport#sendAll}. */
+    void send(List<byte[]> messages) {
+        if (!writeDirectly(messages)) messages.forEach(this::enqueue);
+    }
+
+    /** Whether the messages were written, or lost with the connection. */
+    private boolean writeDirectly(List<byte[]> messages) {
+        Connection current = connection;
+        long bytes = bytes(messages);
+        if (current == null || bytes > DIRECT_BYTES_MAX || !writing.tryLock()) return false;
+        try {
+            if (!current.isWritable() || !queue.isEmpty()) return false;
+            for (byte[] message : messages) current.wire().write(Wire.Kind.MESSAGE, message);
+            current.wire().flush();
+            env.metrics().sent(peer.memberId(), bytes);
+        } catch (IOException | RuntimeException e) {
+            env.metrics().sendFailed(peer.memberId(), messages.size());
+            current.close();
+        } finally {
+            writing.unlock();
+        }
+        // The link's thread drains the spill, or connects anew.
+        if (!current.isWritable()) queue.nudge();
+        return true;
+    }
+
+    private static long bytes(List<byte[]> messages) {
+        long bytes = 0;
+        for (byte[] message : messages) bytes += message.length;
+        return bytes;
+    }
+
+    private void enqueue(byte[] message) {
         if (queue.offer(message)) return;
         env.metrics().sendFailed(peer.memberId(), 1);
         // Once for each time that the queue overflows, not once for each message.
@@ -168,23 +213,32 @@ final class PeerLink {
         long nextPing = System.nanoTime();
         List<byte[]> batch = new ArrayList<>();
         while (!current.closed()) {
-            if (!queue.take(batch, nextPing - System.nanoTime())) return;
-            overflowing = false;
-            long bytes = 0;
-            for (byte[] message : batch) {
-                current.wire().write(Wire.Kind.MESSAGE, message);
-                bytes += message.length;
-            }
+            queue.await(nextPing - System.nanoTime());
             long now = System.nanoTime();
-            if (now - nextPing >= 0) {
-                current.wire().write(Wire.Kind.PING, nanos(now));
-                nextPing = now + interval;
+            boolean ping = now - nextPing >= 0;
+            if (ping) nextPing = now + interval;
+            writing.lock();
+            try {
+                if (!queue.take(batch, 0)) return;
+                overflowing = false;
+                write(current, batch, ping);
+            } finally {
+                writing.unlock();
             }
-            current.wire().flush();
-            if (!batch.isEmpty()) env.metrics().sent(peer.memberId(), bytes);
             batch.clear();
         }
         throw new IOException("the peer does not answer");
+    }
+
+    private void write(Connection current, List<byte[]> batch, boolean ping) throws IOException {
+        for (byte[] message : batch) {
+            current.wire().write(Wire.Kind.MESSAGE, message);
+            current.drain();
+        }
+        if (ping) current.wire().write(Wire.Kind.PING, nanos(System.nanoTime()));
+        current.wire().flush();
+        current.drain();
+        if (!batch.isEmpty()) env.metrics().sent(peer.memberId(), bytes(batch));
     }
 
     private void readPongs(Connection current) {

@@ -10,6 +10,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
@@ -41,9 +42,11 @@ final class Wire {
     static final int FRAME_BYTES_MAX = 512 << 20;
 
     private static final int BUFFER_BYTES = 64 << 10;
+    private static final int HEAD_BYTES = Integer.BYTES + Byte.BYTES + Integer.BYTES;
     private static final Kind[] KINDS = Kind.values();
     private static final byte[] NOTHING = {};
 
+    private final ReadBuffer buffered;
     private final DataInputStream in;
     private final DataOutputStream out;
     private final byte[] skipped = new byte[1 << 10];
@@ -51,7 +54,8 @@ final class Wire {
     private final CRC32C writeSum = new CRC32C();
 
     Wire(InputStream in, OutputStream out) {
-        this.in = new DataInputStream(new BufferedInputStream(in, BUFFER_BYTES));
+        this.buffered = new ReadBuffer(in);
+        this.in = new DataInputStream(buffered);
         this.out = new DataOutputStream(new BufferedOutputStream(out, BUFFER_BYTES));
     }
 
@@ -113,6 +117,11 @@ final class Wire {
 
     void writePreface() throws IOException {
         out.write(PREFACE);
+    }
+
+    /** Whether the next frame has come with the last one, so that {@link #read} would not wait. */
+    boolean hasFrame() {
+        return buffered.hasFrame();
     }
 
     Frame read(int bytesMax) throws IOException {
@@ -178,6 +187,17 @@ final class Wire {
 
     static DataInputStream fields(byte[] payload) {
         return new DataInputStream(new ByteArrayInputStream(payload));
+    }
+
+    private static final class ReadBuffer extends BufferedInputStream {
+        ReadBuffer(InputStream in) {
+            super(in, BUFFER_BYTES);
+        }
+
+        boolean hasFrame() {
+            int payload = count - pos - HEAD_BYTES;
+            return payload >= 0 && payload >= ByteBuffer.wrap(buf).getInt(pos);
+        }
     }
 
     /** Writes the fields of a payload. */

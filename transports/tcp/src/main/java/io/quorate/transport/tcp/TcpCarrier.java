@@ -34,6 +34,11 @@ final class TcpCarrier implements Carrier {
     }
 
     @Override
+    public boolean writesStraightThrough() {
+        return true;
+    }
+
+    @Override
     public Pipe accept(Socket raw, InputStream in, OutputStream out) {
         return new SocketPipe(raw, in, out);
     }

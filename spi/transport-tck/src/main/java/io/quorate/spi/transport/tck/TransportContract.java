@@ -221,6 +221,40 @@ public abstract class TransportContract {
     }
 
     @Test
+    void messagesSentTogetherToAPeerThatHangsArriveWholeOrNotAtAll() throws Exception {
+        sendTogetherIntoAHang(Options.of(1), Options.of(2));
+    }
+
+    @Test
+    void tlsDoesNotMakeASenderWaitForAPeerThatHangs(@TempDir Path directory) throws Exception {
+        assumeTrue(overTls());
+        Keys keys = Keys.make(directory, "all");
+        sendTogetherIntoAHang(
+                Options.of(1).with(keys.trusting(true, keys)),
+                Options.of(2).with(keys.trusting(true, keys)));
+    }
+
+    private void sendTogetherIntoAHang(Options sender, Options receiver) throws Exception {
+        TestPeer a = peer(sender, smallQueue());
+        TestPeer b = peer(receiver, smallQueue());
+        FaultyLink link = link(b);
+        a.transport.put(b.at(link.address()));
+        byte[] message = random(5_001);
+        delivered(a, b, message);
+        link.hang();
+        // More than the buffers of sockets hold, which are full in the middle of a message.
+        while (a.sendFailures.get() == 0) a.transport.sendAll(2, List.of(message, message));
+        link.resume();
+        while (true) {
+            a.transport.sendAll(2, List.of(number(1)));
+            Received next = b.messages.poll(10, TimeUnit.MILLISECONDS);
+            if (next == null) continue;
+            if (next.body().length == Long.BYTES) break;
+            assertArrayEquals(message, next.body());
+        }
+    }
+
+    @Test
     void connectionThatHangsIsGivenUpAndMadeAnew() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
