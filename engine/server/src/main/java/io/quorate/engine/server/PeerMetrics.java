@@ -1,8 +1,12 @@
 package io.quorate.engine.server;
 
+import io.quorate.engine.metrics.Counter;
 import io.quorate.engine.metrics.Histogram;
 import io.quorate.engine.metrics.MetricRegistry;
 import io.quorate.spi.transport.TransportMetrics;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** What the transport counts, under etcd's names (ME-23 to ME-26). */
 final class PeerMetrics implements TransportMetrics {
@@ -12,6 +16,11 @@ final class PeerMetrics implements TransportMetrics {
     private final MetricRegistry metrics;
     private final String local;
 
+    // By peer. Each message is counted, and the registry takes longer to find a series than raft to
+    // step the message.
+    private final Map<Long, Counter> sent = new ConcurrentHashMap<>();
+    private final Map<Long, Counter> received = new ConcurrentHashMap<>();
+
     PeerMetrics(MetricRegistry metrics, long memberId) {
         this.metrics = metrics;
         this.local = hex(memberId);
@@ -19,22 +28,28 @@ final class PeerMetrics implements TransportMetrics {
 
     @Override
     public void sent(long to, long bytes) {
-        metrics.counter(
-                        "etcd_network_peer_sent_bytes_total",
-                        "The total number of bytes sent to peers.",
-                        "To",
-                        hex(to))
-                .add(bytes);
+        sent.computeIfAbsent(to, this::sentBytes).add(bytes);
+    }
+
+    private Counter sentBytes(long to) {
+        return metrics.counter(
+                "etcd_network_peer_sent_bytes_total",
+                "The total number of bytes sent to peers.",
+                "To",
+                hex(to));
     }
 
     @Override
     public void received(long from, long bytes) {
-        metrics.counter(
-                        "etcd_network_peer_received_bytes_total",
-                        "The total number of bytes received from peers.",
-                        "From",
-                        hex(from))
-                .add(bytes);
+        received.computeIfAbsent(from, this::receivedBytes).add(bytes);
+    }
+
+    private Counter receivedBytes(long from) {
+        return metrics.counter(
+                "etcd_network_peer_received_bytes_total",
+                "The total number of bytes received from peers.",
+                "From",
+                hex(from));
     }
 
     @Override

@@ -20,12 +20,12 @@ import java.util.function.Supplier;
  * All watches of a state machine.
  *
  * <p>How an event gets to a reader: the apply thread appends each revision to the {@link History},
- * publishes it, and at most starts the dispatcher; it takes no lock and does not know the watches.
- * The dispatcher finds the watches of each event in an index, queues messages with the shared event
- * on their streams, and wakes the readers. A watch that is behind, because it starts in the past or
- * because its stream's queue was full, is not in that index: its reader reads the history itself
- * ({@link HistoryReader}) and puts the watch into the index when it has reached what was
- * dispatched.
+ * publishes it, and starts the dispatcher, or does the dispatcher's work where that is little; it
+ * waits for no lock. The dispatcher finds the watches of each event in an index, queues messages
+ * with the shared event on their streams, and wakes the readers. A watch that is behind, because it
+ * starts in the past or because its stream's queue was full, is not in that index: its reader reads
+ * the history itself ({@link HistoryReader}) and puts the watch into the index when it has reached
+ * what was dispatched.
  *
  * <p>Laws, for each watch:
  *
@@ -51,6 +51,9 @@ import java.util.function.Supplier;
  * }
  */
 public final class WatchHub implements AutoCloseable {
+    /** Watches times events up to which the apply thread dispatches a revision. */
+    private static final int LITTLE = 128;
+
     private final StateStore store;
     private final History history;
     private final Supplier<Published> state;
@@ -173,9 +176,24 @@ public final class WatchHub implements AutoCloseable {
     /** A revision was published. */
     void published() {
         // A watch that is created after this look starts after the revision, or reads it itself.
-        if (watchers != 0 && dispatching.compareAndSet(false, true)) {
-            dispatcher.execute(this::dispatch);
+        if (watchers == 0 || dispatching.get() || dispatchIfLittle()) return;
+        if (dispatching.compareAndSet(false, true)) dispatcher.execute(this::dispatch);
+    }
+
+    /** Dispatches the newest revision in this thread, if that costs less than to wake another. */
+    private boolean dispatchIfLittle() {
+        History.Node newest = history.newest();
+        if ((long) watchers * newest.events.size() > LITTLE || !lock.tryLock()) return false;
+        Set<WatchStream> told = new LinkedHashSet<>();
+        try {
+            if (cursor == null || cursor.next != newest) return false;
+            catchUp(told);
+        } finally {
+            lock.unlock();
         }
+        if (told.size() > 1) dispatcher.execute(() -> wake(told));
+        else wake(told);
+        return true;
     }
 
     /**

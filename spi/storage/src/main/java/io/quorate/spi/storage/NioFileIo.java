@@ -29,7 +29,13 @@ import java.util.Locale;
  * run them on threads of their own.
  */
 public final class NioFileIo implements FileIo {
-    private static final int ZERO_BYTES = 1 << 20;
+    /**
+     * Linux may cache a file in pieces as large as its writes were, and goes through a whole piece
+     * at each later fsync.
+     */
+    private static final int ZERO_BYTES = 32 << 10;
+
+    private static final int ZERO_FORCE_BYTES = 1 << 20;
 
     @Override
     public Channel open(Path path, Mode mode) throws IOException {
@@ -232,9 +238,11 @@ public final class NioFileIo implements FileIo {
         public void preallocate(long bytes) throws IOException {
             requireSpace(bytes - size());
             ByteBuffer zeros = ByteBuffer.allocateDirect(ZERO_BYTES);
-            for (long at = size(); at < bytes; at += zeros.position()) {
-                zeros.clear().limit((int) Math.min(ZERO_BYTES, bytes - at));
-                write(zeros, at);
+            for (long at = size(); at < bytes; ) {
+                long end = Math.min(at + ZERO_FORCE_BYTES, bytes);
+                for (; at < end; at += zeros.position()) {
+                    write(zeros.clear().limit((int) Math.min(ZERO_BYTES, end - at)), at);
+                }
                 // Bit by bit: one fsync of all of it would hold up those of other files.
                 force(false);
             }
