@@ -1,14 +1,21 @@
 package io.quorate.backend.file;
 
-import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.Map;
 
 /**
- * Blocks and middles read lately, least recently used first out; bounded by bytes. Safe for
- * threads.
+ * Blocks and middles read lately; bounded by bytes. Safe for threads.
+ *
+ * <p>The policy is 2Q (Johnson and Shasha, 1994): a new block stays for a short probation, and is
+ * kept only when it is read again after that. A compaction or a snapshot reads every block. Were
+ * these kept, they would push out those in use, and live just long enough for the collector to copy
+ * them all while calls wait.
  */
 final class BlockCache {
     private static final int SHARDS = 16;
+
+    /** Of the default size this part holds what one step of a compaction reads. */
+    private static final int PROBATION_SHARE = 32;
 
     /** What one takes in the heap beside its bytes, about. */
     private static final int OVERHEAD_BYTES = 32;
@@ -23,24 +30,50 @@ final class BlockCache {
 
     private static final class Shard {
         private final long bytesMax;
-        private final LinkedHashMap<Key, byte[]> blocks = new LinkedHashMap<>(16, 0.75f, true);
-        private long bytes;
+        private final LinkedHashMap<Key, byte[]> probation = new LinkedHashMap<>();
+        private final LinkedHashMap<Key, byte[]> kept = new LinkedHashMap<>(16, 0.75f, true);
+
+        /** The sizes of blocks that have left probation, as many as would fill the shard. */
+        private final LinkedHashMap<Key, Long> ghosts = new LinkedHashMap<>();
+
+        private long probationBytes;
+        private long keptBytes;
+        private long ghostBytes;
 
         Shard(long bytesMax) {
             this.bytesMax = bytesMax;
         }
 
         synchronized byte[] get(Key key) {
-            return blocks.get(key);
+            byte[] block = kept.get(key);
+            return block != null ? block : probation.get(key);
         }
 
         synchronized void put(Key key, byte[] block) {
-            if (heapBytes(block) > bytesMax || blocks.putIfAbsent(key, block) != null) return;
-            bytes += heapBytes(block);
-            Iterator<byte[]> oldest = blocks.values().iterator();
-            while (bytes > bytesMax) {
-                bytes -= heapBytes(oldest.next());
-                oldest.remove();
+            if (heapBytes(block) > bytesMax || get(key) != null) return;
+            Long ghost = ghosts.remove(key);
+            if (ghost == null) {
+                probation.put(key, block);
+                probationBytes += heapBytes(block);
+            } else {
+                ghostBytes -= ghost;
+                kept.put(key, block);
+                keptBytes += heapBytes(block);
+            }
+            evict();
+        }
+
+        private void evict() {
+            while (probationBytes > bytesMax / PROBATION_SHARE) {
+                Map.Entry<Key, byte[]> oldest = probation.pollFirstEntry();
+                long bytes = heapBytes(oldest.getValue());
+                probationBytes -= bytes;
+                ghosts.put(oldest.getKey(), bytes);
+                ghostBytes += bytes;
+            }
+            while (ghostBytes > bytesMax) ghostBytes -= ghosts.pollFirstEntry().getValue();
+            while (keptBytes + probationBytes > bytesMax) {
+                keptBytes -= heapBytes(kept.pollFirstEntry().getValue());
             }
         }
 
