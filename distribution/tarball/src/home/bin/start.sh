@@ -4,7 +4,7 @@
 # tool    the program's name, also that of its start-up cache, lib/$tool.aot
 # jvm     options of the JVM, in words
 # warmup  module/class whose run the cache is recorded from; empty for no cache
-# modules those of ours that the program consists of, by the names of their jars; empty for all in lib. Through the
+# modules those that the program consists of, by the beginnings of their jars' names; empty for all in lib. Through the
 #         services that they offer the JVM takes in all that it finds, which is a third of a gateway's start
 #
 # and, having sourced this, call start with what follows java's options. From the environment:
@@ -22,7 +22,7 @@ jdk=${JAVA_HOME-}
 stamp=$home/lib/$tool.aot.stamp
 path=
 for module in $modules; do
-  for jar in "$home/lib/quorate-$module-"*.jar; do path=$path${path:+:}$jar; done
+  for jar in "$home/lib/$module-"*.jar; do path=$path${path:+:}$jar; done
 done
 path=${path:-$home/lib}
 
@@ -92,8 +92,16 @@ record() {
   find "$cache.lock" -maxdepth 0 -mmin +5 -exec rmdir {} \; 2>/dev/null || true
   mkdir "$cache.lock" 2>/dev/null || return 0
   rm -f "$cache" "$stamp"
+  # The cache is to say nothing of these methods. What loads and links classes is hot in the recording only, and each start
+  # would compile it. Ciphers and checksums would wait long for the optimizing compiler, which makes them many times as fast.
+  unrecorded=-XX:CompileCommand=quiet
+  for prefix in java.lang.invoke java.lang.classfile java.lang.constant java.lang.module java.util.jar java.util.zip \
+      java.util.regex sun.invoke jdk.internal.classfile jdk.internal.constant jdk.internal.jimage jdk.internal.loader jdk.internal.module \
+      com.sun.crypto.provider sun.security.provider; do
+    unrecorded="$unrecorded -XX:CompileCommand=exclude,$prefix*::*"
+  done
   # Without the optimizing compiler: each start would repeat its work at once, when a member has no time for it.
-  if "$java" -XX:TieredStopAtLevel=2 $jvm -XX:AOTCacheOutput="$cache" -p "$path" -m "$warmup" >"$cache.log" 2>&1; then
+  if "$java" -XX:TieredStopAtLevel=2 $unrecorded $jvm -XX:AOTCacheOutput="$cache" -p "$path" -m "$warmup" >"$cache.log" 2>&1; then
     rm -f "$cache.log"
   else
     # $cache.log says why; starts go without the cache.

@@ -1,6 +1,5 @@
 package io.quorate.api.text;
 
-import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Duration;
 import java.util.regex.Matcher;
@@ -14,7 +13,6 @@ import java.util.regex.Pattern;
 public final class GoText {
     private static final BigInteger INT64_MAX = BigInteger.valueOf(Long.MAX_VALUE);
     private static final BigInteger INT64_MIN = BigInteger.valueOf(Long.MIN_VALUE);
-    private static final BigDecimal NANOS_MAX = new BigDecimal(Long.MAX_VALUE);
 
     /** A number and its unit. */
     private static final Pattern DURATION_PART =
@@ -117,22 +115,25 @@ public final class GoText {
         String rest = negative || text.startsWith("+") ? text.substring(1) : text;
         if (rest.equals("0")) return Duration.ZERO;
         if (rest.isEmpty()) throw new BadValue(invalid);
-        BigDecimal nanos = BigDecimal.ZERO;
+        // Every start comes here, and to initialize BigDecimal takes JDK 25 some 15 ms.
+        BigInteger nanos = BigInteger.ZERO;
         Matcher part = DURATION_PART.matcher(rest);
         for (int at = 0; at < rest.length(); at = part.end()) {
             part.region(at, rest.length()).lookingAt();
             String digits = part.group(1);
             if (digits.isEmpty() || digits.equals(".")) throw new BadValue(invalid);
-            BigDecimal amount = new BigDecimal("0" + digits + (digits.endsWith(".") ? "0" : ""));
-            nanos = nanos.add(amount.multiply(unit(part.group(2), text)));
+            int scale = digits.contains(".") ? digits.length() - digits.indexOf('.') - 1 : 0;
+            BigInteger scaled =
+                    new BigInteger(digits.replace(".", "")).multiply(unit(part.group(2), text));
+            nanos = nanos.add(scaled.divide(BigInteger.TEN.pow(scale)));
         }
-        if (nanos.compareTo(NANOS_MAX) > 0) throw new BadValue(invalid);
+        if (nanos.compareTo(INT64_MAX) > 0) throw new BadValue(invalid);
         Duration duration = Duration.ofNanos(nanos.longValue());
         return negative ? duration.negated() : duration;
     }
 
-    private static BigDecimal unit(String name, String text) {
-        return BigDecimal.valueOf(
+    private static BigInteger unit(String name, String text) {
+        return BigInteger.valueOf(
                 switch (Bytes.toText(name)) {
                     case "ns" -> 1L;
                     case "us", "µs", "μs" -> 1_000L;
@@ -166,8 +167,12 @@ public final class GoText {
     }
 
     private static String decimal(long value, int scale) {
-        BigDecimal number = BigDecimal.valueOf(value, scale).stripTrailingZeros();
-        return number.signum() == 0 ? "0" : number.toPlainString();
+        long one = Math.powExact(10L, scale);
+        if (value % one == 0) return Long.toString(value / one);
+        // The leading 1 keeps the zeros that follow the point.
+        long fraction = one + value % one;
+        while (fraction % 10 == 0) fraction /= 10;
+        return value / one + "." + Long.toString(fraction).substring(1);
     }
 
     /** {@code %016x}. */
