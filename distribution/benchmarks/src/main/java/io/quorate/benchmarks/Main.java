@@ -14,7 +14,7 @@ public final class Main {
             usage: run load       --server NAME=FILE [--server NAME=FILE] [options]
                    run json | watch | proxy | keepalive | v2 | neighbour | snapshot | fsyncs | start
                        | memory | failover | catch-up | compaction | defragmentation | disk-stall
-                       | steady | restart | idle, with the same
+                       | steady | restart | gap | idle, with the same
                    run state | log --backend NAME [options]
                    run member      --server NAME=FILE [options]
                    run all         --etcd FILE [options]
@@ -45,6 +45,8 @@ public final class Main {
               --members N         (3)
               --warm-up SECONDS   since the start; drawn, but not counted (10)
             restart does so at --rate (500) while one member after the other is restarted
+            gap does so for --duration (600) on --keys (1000000) revisions, with a snapshot to a client
+            and their compaction on the way
             idle measures CPU and memory of --members (3) that nobody calls
             json does as load does with --workloads (put,range) by gRPC, then as JSON over HTTP/1.1 with a
               connection for each client
@@ -86,6 +88,7 @@ public final class Main {
               --dir DIR, --json FILE as below
             all others
               --server-flag FLAG  passed to every server; may be given many times
+              --busy-loops N      threads that spin beside the servers (none)
               --seconds N         begins no round that would probably end later
               --dir DIR           where data directories are made (the system's temporary folder)
               --json FILE         writes the results also as JSON

@@ -17,6 +17,7 @@ final class Options {
         LOAD(3, 10_000, 64, 5, 10),
         STEADY(1, 10_000, 1, 10, 20),
         RESTART(1, 10_000, 1, 10, 60),
+        GAP(1, 1_000_000, 1, 10, 600),
         IDLE(1, 0, 1, 10, 30),
         JSON(3, 10_000, 100, 5, 10),
         WATCH(3, 10_000, 64, 5, 10),
@@ -50,7 +51,7 @@ final class Options {
 
         private int members() {
             return switch (this) {
-                case STEADY, RESTART, IDLE, FAILOVER -> 3;
+                case STEADY, RESTART, GAP, IDLE, FAILOVER -> 3;
                 default -> 1;
             };
         }
@@ -59,7 +60,7 @@ final class Options {
         private List<Integer> rates() {
             return switch (this) {
                 case STEADY -> List.of(100, 500, 2_000);
-                case RESTART -> List.of(500);
+                case RESTART, GAP -> List.of(500);
                 default -> List.of(0);
             };
         }
@@ -101,6 +102,7 @@ final class Options {
     private final long total;
     private final int rounds;
     private final int kills;
+    private final int busyLoops;
     private final Duration idle;
     private final Optional<Duration> budget;
     private final Path directory;
@@ -126,6 +128,7 @@ final class Options {
                     "--total",
                     "--rounds",
                     "--kills",
+                    "--busy-loops",
                     "--idle",
                     "--seconds",
                     "--dir",
@@ -164,6 +167,7 @@ final class Options {
         total = number("--total", 0);
         rounds = number("--rounds", mode.rounds);
         kills = number("--kills", 5);
+        busyLoops = number("--busy-loops", 0);
         idle = Duration.ofSeconds(number("--idle", 5));
         budget = last("--seconds").map(text -> Duration.ofSeconds(positive("--seconds", text)));
         directory = Path.of(last("--dir").orElse(System.getProperty("java.io.tmpdir")));
@@ -302,6 +306,11 @@ final class Options {
         return kills;
     }
 
+    /** Threads that compete with the servers for the cores. */
+    int busyLoops() {
+        return busyLoops;
+    }
+
     Duration idle() {
         return idle;
     }
@@ -348,6 +357,7 @@ final class Options {
         return start
                 + switch (mode) {
                     case LOAD -> setups.size() * workloads.size() * window + fill;
+                    case GAP -> window + members * fill;
                     case JSON -> setups.size() * workloads.size() * 2 * window + fill;
                     case FSYNCS, STEADY -> setups.size() * window;
                     case WATCH, PROXY -> watchers.size() * window;

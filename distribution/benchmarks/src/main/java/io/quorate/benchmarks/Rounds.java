@@ -27,7 +27,9 @@ final class Rounds {
                                 "%s, round %d of %d, %s",
                                 options.mode().command(), i + 1, options.rounds(), server.name());
                 progress.begin(options.unitSeconds(), text);
-                round.measure(options, server, report);
+                try (var _ = new BusyLoops(options.busyLoops())) {
+                    round.measure(options, server, report);
+                }
             }
         }
         return report;
@@ -46,6 +48,7 @@ final class Rounds {
             case LOAD, JSON -> LoadRun::measure;
             case STEADY -> SteadyRun::fromTheStart;
             case RESTART -> SteadyRun::rollingRestart;
+            case GAP -> SteadyRun::underUpkeep;
             case IDLE -> SteadyRun::idle;
             case FSYNCS -> LoadRun::fsyncs;
             case WATCH -> LoadRun::watch;

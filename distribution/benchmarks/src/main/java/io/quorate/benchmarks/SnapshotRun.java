@@ -53,7 +53,7 @@ final class SnapshotRun {
     }
 
     /** Bytes of one snapshot, with its checksum and the framing of its parts. */
-    private static long fetch(Connections connections) {
+    static long fetch(Connections connections) {
         CompletableFuture<Long> fetched = new CompletableFuture<>();
         ClientCalls.asyncServerStreamingCall(
                 connections

@@ -1,6 +1,7 @@
 package io.quorate.benchmarks;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -9,6 +10,8 @@ import java.util.concurrent.TimeUnit;
 final class SteadyRun {
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long BETWEEN_RESTARTS_MILLIS = 2_000;
+
+    private static final int REVISIONS_OF_A_KEY = 10;
 
     private SteadyRun() {}
 
@@ -30,7 +33,7 @@ final class SteadyRun {
                 }
                 int first = (int) options.warmUp().toSeconds();
                 String name = server.name();
-                String title = title(setup);
+                String title = title(options, setup);
                 Histogram puts = load.puts.from(first);
                 report.addQuantiles(name, "put", title, puts);
                 report.addQuantiles(name, "range", title, load.reads.from(first));
@@ -65,7 +68,7 @@ final class SteadyRun {
             int allBack = load.puts.second(System.nanoTime()) + 1;
             Pause.millis(options.duration().toMillis());
             load.end();
-            String title = title(options.setup());
+            String title = title(options, options.setup());
             addSlowCalls(report, server, "calls from the first stop on", title, load, firstStop);
             addSlowCalls(report, server, "calls after the last start", title, load, allBack);
             report.addCourse(server.name(), "rolling restart, " + title, load.puts.moments());
@@ -84,6 +87,59 @@ final class SteadyRun {
         report.add(
                 server.name(), work, title, Report.Metric.SLOW_CALLS, calls.countAbove(SLOW_NANOS));
         report.add(server.name(), work, title, Report.Metric.MAX, calls.max() / 1e3);
+    }
+
+    /**
+     * Fetches a snapshot from the leader after a third of the time, and compacts after two. In an
+     * open loop no gap between answers is longer than the longest call, but for the pause between
+     * two calls.
+     */
+    static void underUpkeep(Options options, Options.Server server, Report report)
+            throws IOException {
+        int revisions = options.setup().keys();
+        Setup setup = options.setup().withKeys(Math.max(1, revisions / REVISIONS_OF_A_KEY));
+        String title = Setup.count(revisions, "revision") + ", " + title(options, setup);
+        long third = options.duration().toNanos() / 3;
+        try (Cluster cluster = new Cluster(options, server);
+                Connections leader =
+                        new Connections(cluster.member(cluster.leader()).clientPort(), 1)) {
+            Calls.fill(leader, setup, revisions);
+            long counted = System.nanoTime() + options.warmUp().toNanos();
+            try (SteadyLoad load =
+                    new SteadyLoad(setup, cluster.ports(options), System.nanoTime())) {
+                Span snapshot =
+                        during(
+                                "the snapshot",
+                                load,
+                                counted + third,
+                                () -> SnapshotRun.fetch(leader));
+                Span compaction =
+                        during(
+                                "the compaction",
+                                load,
+                                counted + 2 * third,
+                                () -> UpkeepRun.COMPACTION.run(leader));
+                Pause.until(counted + 3 * third);
+                load.end();
+                Span all = new Span("all", (int) options.warmUp().toSeconds(), Integer.MAX_VALUE);
+                for (Span span : List.of(all, snapshot, compaction)) {
+                    Histogram calls = load.puts.between(span.first, span.end);
+                    calls.add(load.reads.between(span.first, span.end));
+                    report.addQuantiles(server.name(), "calls in " + span.name, title, calls);
+                }
+                report.addCourse(server.name(), title, load.puts.moments());
+            }
+        }
+    }
+
+    /** Seconds of a timeline, without the one called end. */
+    private record Span(String name, int first, int end) {}
+
+    private static Span during(String name, SteadyLoad load, long dueNanos, Runnable work) {
+        Pause.until(dueNanos);
+        int first = load.puts.second(System.nanoTime());
+        work.run();
+        return new Span(name, first, load.puts.second(System.nanoTime()) + 1);
     }
 
     /** Measures what members take that nobody calls. */
@@ -113,10 +169,13 @@ final class SteadyRun {
         return cluster.residentBytes() / 1048576.0 / options.members();
     }
 
-    private static String title(Setup setup) {
+    private static String title(Options options, Setup setup) {
         return Setup.count(setup.members(), "member")
                 + ", "
                 + Setup.count(setup.rate(), "put")
-                + "/s";
+                + "/s"
+                + (options.busyLoops() == 0
+                        ? ""
+                        : ", " + Setup.count(options.busyLoops(), "busy loop"));
     }
 }

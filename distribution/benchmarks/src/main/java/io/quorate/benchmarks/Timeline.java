@@ -28,9 +28,14 @@ final class Timeline {
     }
 
     /** All calls that were due in this second or later. */
-    synchronized Histogram from(int second) {
+    Histogram from(int second) {
+        return between(second, Integer.MAX_VALUE);
+    }
+
+    /** The same, before the second {@code end}. */
+    synchronized Histogram between(int second, int end) {
         Histogram all = new Histogram();
-        seconds.stream().skip(second).forEach(all::add);
+        seconds.stream().limit(end).skip(second).forEach(all::add);
         return all;
     }
 

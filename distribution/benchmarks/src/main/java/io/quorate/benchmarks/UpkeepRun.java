@@ -81,7 +81,7 @@ final class UpkeepRun implements Rounds.Round {
     }
 
     /** How long it took, in milliseconds. */
-    private double run(Connections connections) {
+    double run(Connections connections) {
         byte[] asked = request.apply(connections);
         long begin = System.nanoTime();
         CompletableFuture<byte[]> done = Calls.send(connections.of(0), method, asked);
