@@ -32,6 +32,7 @@ public final class AppendStatistics {
     void sent(Message message, int bytes) {
         if (message.type() == MessageType.APP) {
             sent.add(bytes);
+            if (message.isCommitNotice()) return;
             long last = message.index() + message.entries().size();
             follower(message.to()).sent(last, nanoTime.getAsLong());
         }

@@ -60,6 +60,34 @@ final class AppendStatisticsTest {
         assertEquals(new Rate(5, 0, 0), statistics.sent());
     }
 
+    @Test
+    @Tag("VM-13")
+    void whatWantsNoAnswerIsNotTimed() {
+        byte[] notice = {1};
+        statistics.sent(
+                new Message(
+                        MessageType.APP,
+                        2,
+                        1,
+                        1,
+                        1,
+                        4,
+                        List.of(),
+                        4,
+                        0,
+                        null,
+                        false,
+                        0,
+                        notice,
+                        List.of()),
+                10);
+        millis += 60_000;
+        append(5);
+        millis += 1;
+        answer(5);
+        assertEquals(new Answers(1, 1, 0, 1, 1, 0, 1), statistics.answers(2));
+    }
+
     private void append(long index) {
         statistics.sent(message(MessageType.APP, 2, 1, index), 100);
     }

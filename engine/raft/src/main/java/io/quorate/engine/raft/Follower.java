@@ -100,7 +100,7 @@ final class Follower implements RoleSteps {
     }
 
     private static void accept(Raft raft, Message append, long matched) {
-        if (Messages.isCommitNotice(append)) return;
+        if (append.isCommitNotice()) return;
         raft.send(Messages.appendAccepted(append.from(), raft.id, raft.term, matched));
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.engine.raft;
 
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -36,6 +37,14 @@ public record Message(
         long rejectHint,
         byte[] context,
         List<Message> responses) {
+    /**
+     * Whether this is an APP that only tells a commit index, and is not answered unless it is
+     * rejected.
+     */
+    public boolean isCommitNotice() {
+        return type == MessageType.APP && Arrays.equals(context, Messages.NOTICE);
+    }
+
     /** The same with other responses. */
     public Message withResponses(List<Message> others) {
         return new Message(

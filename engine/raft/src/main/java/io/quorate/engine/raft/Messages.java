@@ -1,11 +1,10 @@
 package io.quorate.engine.raft;
 
-import java.util.Arrays;
 import java.util.List;
 
 /** Makes messages, each kind with the fields that it uses. */
 final class Messages {
-    private static final byte[] NOTICE = {1};
+    static final byte[] NOTICE = {1};
     private static final byte[] NO_CONTEXT = new byte[0];
 
     private Messages() {}
@@ -30,10 +29,6 @@ final class Messages {
                 false,
                 0,
                 NOTICE);
-    }
-
-    static boolean isCommitNotice(Message append) {
-        return Arrays.equals(append.context(), NOTICE);
     }
 
     static Message append(
