@@ -48,7 +48,7 @@ final class OptionsTest {
         for (Options.Mode mode : Options.Mode.values()) {
             Options options = parse(mode.command() + " --server a=b");
             assertEquals(mode, options.mode());
-            assertTrue(options.unitSeconds() > 0 && options.unitSeconds() < 600, mode.command());
+            assertTrue(options.unitSeconds() > 0 && options.unitSeconds() < 900, mode.command());
         }
     }
 

@@ -100,7 +100,7 @@ final class KeyIndex {
      * Adds a key, or a version of it, in one descent.
      *
      * <p>Down and up again in loops: a recursion is inlined into itself and into its callers, which
-     * took the compiler a second and more. {@code bin/etcd} keeps it from inlining this method.
+     * took the compiler a second and more. {@code bin/etcd} lets it inline only shorter methods.
      */
     void put(byte[] key, Successor successor) {
         split = null;
