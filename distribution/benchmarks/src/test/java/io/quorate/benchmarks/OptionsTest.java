@@ -48,7 +48,11 @@ final class OptionsTest {
         for (Options.Mode mode : Options.Mode.values()) {
             Options options = parse(mode.command() + " --server a=b");
             assertEquals(mode, options.mode());
-            assertTrue(options.unitSeconds() > 0 && options.unitSeconds() < 900, mode.command());
+            // The load of gap alone takes ten minutes.
+            int secondsMax = mode == Options.Mode.GAP ? 900 : 600;
+            assertTrue(
+                    options.unitSeconds() > 0 && options.unitSeconds() < secondsMax,
+                    mode.command());
         }
     }
 

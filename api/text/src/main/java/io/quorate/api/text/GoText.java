@@ -115,7 +115,7 @@ public final class GoText {
         String rest = negative || text.startsWith("+") ? text.substring(1) : text;
         if (rest.equals("0")) return Duration.ZERO;
         if (rest.isEmpty()) throw new BadValue(invalid);
-        // Every start comes here, and to initialize BigDecimal takes JDK 25 some 15 ms.
+        // Not BigDecimal, whose initialization would cost each run of etcdctl some 15 ms.
         BigInteger nanos = BigInteger.ZERO;
         Matcher part = DURATION_PART.matcher(rest);
         for (int at = 0; at < rest.length(); at = part.end()) {

@@ -9,7 +9,8 @@ import java.util.Map;
  * <p>The policy is 2Q (Johnson and Shasha, 1994): a new block stays for a short probation, and is
  * kept only when it is read again after that. A compaction or a snapshot reads every block. Were
  * these kept, they would push out those in use, and live just long enough for the collector to copy
- * them all while calls wait.
+ * them all while calls wait. A snapshot reads twice, so a state that fits into the cache does stay
+ * there.
  */
 final class BlockCache {
     private static final int SHARDS = 16;

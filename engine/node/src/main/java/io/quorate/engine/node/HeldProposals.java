@@ -1,5 +1,6 @@
 package io.quorate.engine.node;
 
+import io.quorate.engine.raft.Entry;
 import io.quorate.engine.raft.Message;
 
 import java.util.ArrayDeque;
@@ -28,7 +29,7 @@ final class HeldProposals {
 
     /** Keeps one that raft has dropped, unless too much is kept already. */
     void add(Message proposal) {
-        long size = proposal.entries().stream().mapToLong(entry -> entry.data().length).sum();
+        long size = Entry.dataBytes(proposal.entries());
         if (bytes + size > BYTES_MAX) return;
         held.add(new Held(proposal, size, ticks + TICKS_MAX));
         bytes += size;

@@ -26,7 +26,7 @@ public record Entry(long term, long index, EntryType type, byte[] data) {
     }
 
     /** Bytes of the data alone, which is what a backlog of proposals is measured in. */
-    static long dataBytes(List<Entry> entries) {
+    public static long dataBytes(List<Entry> entries) {
         long sum = 0;
         for (int i = 0; i < entries.size(); i++) sum += entries.get(i).data().length;
         return sum;

@@ -156,12 +156,9 @@ final class Messages {
         return make(MessageType.PROP, to, from, 0, 0, 0, entries, 0, null, false, 0, NO_CONTEXT);
     }
 
-    /** A READ_INDEX; its context travels as the data of an entry. */
-    static Message readIndex(long to, long from, List<Entry> context) {
-        return readIndex(to, from, 0, context);
-    }
-
     /**
+     * A READ_INDEX; its context travels as the data of an entry.
+     *
      * @param followedTerm the term in which {@code from} followed after the read had begun; 0 if
      *     unknown. It is not the message's term, which must be 0 for a member of etcd to pass the
      *     message on

@@ -177,7 +177,7 @@ public final class RawNode {
      */
     public void readIndex(byte[] context) {
         var entries = List.of(new Entry(0, 0, EntryType.NORMAL, context));
-        stepLocal(Messages.readIndex(Raft.NONE, Raft.NONE, entries));
+        stepLocal(Messages.readIndex(Raft.NONE, Raft.NONE, 0, entries));
     }
 
     /** Asks the leader to hand over to {@code transferee}. */

@@ -21,11 +21,11 @@ import java.util.function.Supplier;
  *
  * <p>How an event gets to a reader: the apply thread appends each revision to the {@link History},
  * publishes it, and starts the dispatcher, or does the dispatcher's work where that is little; it
- * waits for no lock. The dispatcher finds the watches of each event in an index, queues messages
- * with the shared event on their streams, and wakes the readers. A watch that is behind, because it
- * starts in the past or because its stream's queue was full, is not in that index: its reader reads
- * the history itself ({@link HistoryReader}) and puts the watch into the index when it has reached
- * what was dispatched.
+ * never waits for the hub's lock. The dispatcher finds the watches of each event in an index,
+ * queues messages with the shared event on their streams, and wakes the readers. A watch that is
+ * behind, because it starts in the past or because its stream's queue was full, is not in that
+ * index: its reader reads the history itself ({@link HistoryReader}) and puts the watch into the
+ * index when it has reached what was dispatched.
  *
  * <p>Laws, for each watch:
  *

@@ -41,10 +41,10 @@ final class Dialer {
      */
     Connection dial(Peer peer, URI url, Hello.Lane lane) throws IOException {
         int timeout = (int) settings.connectTimeout().toMillis();
-        Socket raw = connect(url, lane == Hello.Lane.MESSAGES && carrier.writesStraightThrough());
+        boolean spilling = lane == Hello.Lane.MESSAGES && carrier.writesStraightThrough();
+        Socket raw = connect(url, spilling, timeout);
         boolean done = false;
         try (var _ = deadlines.closing(raw, settings.connectTimeout().multipliedBy(2))) {
-
             raw.setSoTimeout(timeout);
             Socket secured = PeerTls.connect(env, raw, url, carrier.applicationProtocols());
             Connection connection = welcomed(raw, secured, peer, url, lane);
@@ -68,8 +68,7 @@ final class Dialer {
         }
     }
 
-    private Socket connect(URI url, boolean spilling) throws IOException {
-        int timeout = (int) settings.connectTimeout().toMillis();
+    private Socket connect(URI url, boolean spilling, int timeout) throws IOException {
         Optional<UnixUrl> local = UnixUrl.of(url.toString());
         Socket socket =
                 local.isPresent()

@@ -226,7 +226,8 @@ public abstract class TransportContract {
     }
 
     @Test
-    void tlsDoesNotMakeASenderWaitForAPeerThatHangs(@TempDir Path directory) throws Exception {
+    void messagesSentTogetherOverTlsArriveWholeOrNotAtAll(@TempDir Path directory)
+            throws Exception {
         assumeTrue(overTls());
         Keys keys = Keys.make(directory, "all");
         sendTogetherIntoAHang(
