@@ -1,6 +1,7 @@
 package io.quorate.checks;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -8,8 +9,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,21 +31,23 @@ final class EtcdctlV2SessionTest {
 
     @RegisterExtension final Members members = Members.perTest();
 
-    private Member server(String name) {
+    /** Starts one and returns its endpoint. */
+    private String server(String name) {
         return members.start(
-                name,
-                Binaries.etcd34(),
-                "--enable-v2",
-                "--initial-advertise-peer-urls=" + PEER_URL,
-                "--initial-cluster=m1=" + PEER_URL);
+                        name,
+                        Binaries.etcd34(),
+                        "--enable-v2",
+                        "--initial-advertise-peer-urls=" + PEER_URL,
+                        "--initial-cluster=m1=" + PEER_URL)
+                .endpoint();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"v2-keys", "v2-members", "v2-auth"})
     void ourToolSaysWhatTheRealOneSays(String name) {
         Path real = Binaries.etcdctl34();
-        Member first = server("real");
-        Member second = server("own");
+        String first = server("real");
+        String second = server("own");
         String id = run(real, first, List.of("member", "list"), "").out().replaceAll(":.*\\R", "");
         for (Session.Call call : Session.read(name).calls()) {
             String line = call.text().replace("{id}", id).replace("{peer}", PEER_URL);
@@ -52,26 +59,48 @@ final class EtcdctlV2SessionTest {
         }
     }
 
-    private static Exec.Outcome run(Path tool, Member member, List<String> words, String stdin) {
+    /**
+     * The server never answers. A time-out too short for a real server would race with the dial or
+     * the answer, and the real tool would say one of two things.
+     */
+    @ParameterizedTest
+    @CsvSource({"1s, 1m, exceeded header timeout", "1m, 3s, context deadline exceeded"})
+    void bothToolsSayWhichTimeIsUp(String timeout, String total, String said) throws IOException {
+        try (var silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
+            String endpoint = "127.0.0.1:" + silent.getLocalPort();
+            List<String> words =
+                    List.of(
+                            "--no-sync",
+                            "--timeout=" + timeout,
+                            "--total-timeout=" + total,
+                            "get",
+                            "/a");
+            Exec.Outcome real = run(Binaries.etcdctl34(), endpoint, words, "");
+            assertTrue(real.err().contains(said), real::err);
+            assertEquals(real, run(Binaries.ownEtcdctl(), endpoint, words, ""));
+        }
+    }
+
+    private static Exec.Outcome run(Path tool, String endpoint, List<String> words, String stdin) {
         // Where the tests run in the background, a shell has them and their children ignore SIGINT.
         List<String> command =
                 new ArrayList<>(List.of("env", "--default-signal=INT", tool.toString()));
         command.addAll(words);
-        Exec.Outcome outcome = Exec.run(command, environment(member), stdin);
+        Exec.Outcome outcome = Exec.run(command, environment(endpoint), stdin);
         return new Exec.Outcome(
                 outcome.exit(),
-                comparable(member, outcome.out()),
-                comparable(member, Etcdctl.withoutInternals(outcome.err())));
+                comparable(endpoint, outcome.out()),
+                comparable(endpoint, Etcdctl.withoutInternals(outcome.err())));
     }
 
-    private static Map<String, String> environment(Member member) {
-        return Map.of("ETCDCTL_API", "2", "ETCDCTL_ENDPOINTS", "http://" + member.endpoint());
+    private static Map<String, String> environment(String endpoint) {
+        return Map.of("ETCDCTL_API", "2", "ETCDCTL_ENDPOINTS", "http://" + endpoint);
     }
 
     /** The real tool has a space too many before the first role for each role. */
-    private static String comparable(Member member, String text) {
+    private static String comparable(String endpoint, String text) {
         return text.replaceAll("Roles: +", "Roles: ")
-                .replace(member.endpoint(), "ENDPOINT")
+                .replace(endpoint, "ENDPOINT")
                 .replaceAll("\"expiration\":\"[^\"]*\"", "\"expiration\":TIME")
                 .replaceAll("(\"ttl\":|TTL: )[1-9]\\d*", "$1N");
     }
@@ -83,9 +112,9 @@ final class EtcdctlV2SessionTest {
     @Test
     @Tag("C2-14")
     void execWatchRunsItsCommandForEachChange() {
-        Member member = server("watched");
+        String endpoint = server("watched");
         Exec.Outcome set =
-                run(Binaries.ownEtcdctl(), member, List.of("set", "/watched/key", "one"), "");
+                run(Binaries.ownEtcdctl(), endpoint, List.of("set", "/watched/key", "one"), "");
         assertEquals(0, set.exit(), set::err);
         List<String> words =
                 List.of(
@@ -97,7 +126,7 @@ final class EtcdctlV2SessionTest {
                         "sh",
                         "-c",
                         "env | grep ^ETCD_WATCH | sort; kill -INT $PPID");
-        Exec.Outcome watch = run(Binaries.ownEtcdctl(), member, words, "");
+        Exec.Outcome watch = run(Binaries.ownEtcdctl(), endpoint, words, "");
         assertEquals(
                 """
                 ETCD_WATCH_ACTION=set
