@@ -433,6 +433,7 @@ final class Assembly {
                 new RaftLoop.LogCutter(config.catchUpEntries(), config.logBytesMax()),
                 new ReadIndexQueue(metrics, firstRound),
                 pending,
+                new HeldProposals(config.electionTicks()),
                 metrics,
                 snapshots,
                 peers.<PeerSender>map(way -> way).orElse(PeerSender.NOBODY),

@@ -69,7 +69,7 @@ final class RaftLoop implements Loop {
     private final LogCutter cutter;
     private final Deque<PendingProposal> waiting = new ArrayDeque<>();
     private final List<LeaderTransfer> transfers = new ArrayList<>();
-    private final HeldProposals forwarded = new HeldProposals();
+    private final HeldProposals forwarded;
     private final LogWrites writes;
     private final long startCommit;
     private final OutgoingSnapshots snapshots;
@@ -104,6 +104,7 @@ final class RaftLoop implements Loop {
             LogCutter cutter,
             ReadIndexQueue reads,
             PendingProposals proposals,
+            HeldProposals forwarded,
             NodeMetrics metrics,
             OutgoingSnapshots snapshots,
             PeerSender peers,
@@ -120,6 +121,7 @@ final class RaftLoop implements Loop {
         this.cutter = cutter;
         this.reads = reads;
         this.proposals = proposals;
+        this.forwarded = forwarded;
         this.metrics = metrics;
         this.snapshots = snapshots;
         this.peers = peers;
@@ -286,17 +288,25 @@ final class RaftLoop implements Loop {
     }
 
     private void stepPeer(Message message) {
+        if (!step(message)) {
+            forwarded.add(message);
+        }
+    }
+
+    /** False for a proposal that raft has dropped. */
+    private boolean step(Message message) {
         // Entries would pile up in the heap. The leader finds out what is missing when there is
         // space; its heartbeats keep it known.
         boolean bringsEntries =
                 message.type() == MessageType.PROP || message.type() == MessageType.APP;
         if (bringsEntries && writes.areRefused()) {
-            return;
+            return true;
         }
         try {
             raft.step(message);
+            return true;
         } catch (ProposalDroppedException e) {
-            forwarded.add(message);
+            return false;
         }
     }
 
@@ -307,6 +317,10 @@ final class RaftLoop implements Loop {
         proposals.expire(now, seams::timeout);
         waiting.removeIf(proposal -> !proposals.isWaitedFor(proposal));
         forwarded.tick();
+        // A transfer that fails ends without a change of leader.
+        if (view.leading) {
+            forwarded.offerTo(this::step);
+        }
         snapshots.tick();
         reads.tick(raft, now);
         transfers.removeIf(transfer -> transfer.isLate(now));
@@ -514,7 +528,7 @@ final class RaftLoop implements Loop {
                 reads.leaderChanged();
             }
             lastLeader = soft.leader();
-            forwarded.take().forEach(this::stepPeer);
+            forwarded.offerTo(this::step);
             transfers.removeIf(transfer -> transfer.succeeded(soft.leader()));
             leaderElected = OptionalLong.of(nanoTime.getAsLong());
         }

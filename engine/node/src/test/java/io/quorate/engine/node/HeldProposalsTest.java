@@ -12,6 +12,7 @@ import io.quorate.engine.raft.MessageType;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
@@ -47,6 +48,34 @@ class HeldProposalsTest {
     }
 
     @Test
+    @Tag("RA-07")
+    void aPutThatReachesALeaderWhoseHandoverFailsIsAppliedOnce() {
+        try (TestCluster cluster = TestCluster.of(3)) {
+            Replica leader = cluster.leader();
+            Replica heir = cluster.followers().getFirst();
+            Replica other = cluster.followers().getLast();
+            cluster.stopTicks();
+            TestMember.await(leader.put("key", "before"));
+            assertTrue(cluster.allAgree());
+            long before = leader.revision();
+
+            cluster.network.isolate(heir.id());
+            leader.node.moveLeader(heir.id());
+            var put = other.put("key", "meanwhile");
+            TestMember.await(other.node.inspect());
+            TestMember.await(other.node.inspect());
+            cluster.network.awaitArrivals(leader.id());
+            assertEquals(heir.id(), TestMember.await(leader.node.inspect()).leadTransferee());
+            cluster.resumeTicks();
+
+            TestMember.await(put);
+            cluster.awaitTicks(2);
+            TestMember.await(leader.put("key", "after"));
+            assertEquals(before + 2, leader.revision());
+        }
+    }
+
+    @Test
     void whatIsHeldIsBoundedInBytesAndTime() {
         var entries =
                 List.of(
@@ -71,14 +100,24 @@ class HeldProposalsTest {
                         0,
                         new byte[0],
                         List.of());
-        HeldProposals held = new HeldProposals();
+        HeldProposals held = new HeldProposals(30);
         for (int i = 0; i < 3; i++) held.add(half);
-        assertEquals(2, held.take().size());
-        assertEquals(0, held.take().size());
+        assertEquals(2, takeAll(held));
+        assertEquals(0, takeAll(held));
 
-        for (int i = 0; i < 2; i++) held.add(half);
-        for (int i = 0; i < HeldProposals.TICKS_MAX; i++) held.tick();
         held.add(half);
-        assertEquals(1, held.take().size());
+        held.tick();
+        held.add(half);
+        for (int i = 1; i < 60; i++) {
+            held.offerTo(droppedAgain -> false);
+            held.tick();
+        }
+        assertEquals(1, takeAll(held));
+    }
+
+    private static int takeAll(HeldProposals held) {
+        List<Message> taken = new ArrayList<>();
+        held.offerTo(taken::add);
+        return taken.size();
     }
 }

@@ -163,6 +163,10 @@ final class TestCluster implements AutoCloseable {
         timeStands = true;
     }
 
+    void resumeTicks() {
+        timeStands = false;
+    }
+
     void awaitReady() {
         replicas.values().forEach(r -> TestMember.await(r.node.ready()));
     }
