@@ -23,6 +23,16 @@ final class TcpTransportTest extends TransportContract {
 
     @Override
     protected Map<String, String> smallQueue() {
-        return Map.of("queue-bytes", "1MiB", "ping-interval", "100ms", "backoff-max", "50ms");
+        // Senders write by themselves here. No time-out is to free one that waits for its peer,
+        // and no ping is to make them queue their messages instead.
+        return Map.of(
+                "queue-bytes",
+                "1MiB",
+                "idle-timeout",
+                "10m",
+                "ping-interval",
+                "4m",
+                "backoff-max",
+                "50ms");
     }
 }
