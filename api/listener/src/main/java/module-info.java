@@ -2,6 +2,7 @@
 module io.quorate.api.listener {
     requires transitive io.helidon.webserver;
     requires transitive io.quorate.api.grpc;
+    requires transitive io.quorate.api.text;
     requires transitive io.quorate.api.tls;
     requires io.helidon.common.concurrency.limits;
     requires io.helidon.common.context;
@@ -11,7 +12,6 @@ module io.quorate.api.listener {
     requires io.helidon.http;
     requires io.helidon.http.encoding;
     requires io.helidon.http.media;
-    requires io.quorate.api.text;
 
     exports io.quorate.api.listener;
 

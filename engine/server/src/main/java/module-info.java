@@ -12,7 +12,7 @@ module io.quorate.engine.server {
     requires jdk.management;
     requires io.quorate.api.gateway;
     requires io.quorate.api.grpc;
-    requires io.quorate.api.text;
+    requires transitive io.quorate.api.text;
     requires transitive io.quorate.discovery.service;
     requires io.quorate.engine.bolt;
     requires io.quorate.engine.datadir;

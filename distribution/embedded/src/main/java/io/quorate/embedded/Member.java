@@ -1,6 +1,6 @@
 package io.quorate.embedded;
 
-import io.quorate.api.listener.MemberUrl;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.ServerConfig;
 import io.quorate.engine.server.ServerConfig.Addresses;

@@ -12,7 +12,6 @@ import io.quorate.api.grpc.Traffic;
 import io.quorate.api.listener.ConfigException;
 import io.quorate.api.listener.GrpcMount;
 import io.quorate.api.listener.Listener;
-import io.quorate.api.listener.MemberUrl;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.KVGrpc;
@@ -20,6 +19,7 @@ import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.text.LogFields;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.engine.metrics.MetricRegistry;
 
 import java.net.InetAddress;

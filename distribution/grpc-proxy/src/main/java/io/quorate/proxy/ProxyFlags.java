@@ -6,9 +6,10 @@ import io.quorate.api.dns.DnsException;
 import io.quorate.api.dns.Resolver;
 import io.quorate.api.grpc.ConnectionSettings;
 import io.quorate.api.listener.ConfigException;
-import io.quorate.api.listener.MemberUrl;
+import io.quorate.api.text.BadValue;
 import io.quorate.api.text.Bytes;
 import io.quorate.api.text.LogFields;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.api.tls.CommonName;
 import io.quorate.api.tls.SelfSigned;
 import io.quorate.api.tls.TlsContexts;
@@ -145,7 +146,7 @@ final class ProxyFlags {
                     registry);
         } catch (NoSuchFileException e) {
             throw new ConfigException("open " + e.getFile() + ": no such file or directory", e);
-        } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
+        } catch (IOException | GeneralSecurityException | IllegalArgumentException | BadValue e) {
             throw new ConfigException(String.valueOf(e.getMessage()), e);
         }
     }

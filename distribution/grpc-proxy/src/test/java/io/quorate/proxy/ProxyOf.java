@@ -2,7 +2,7 @@ package io.quorate.proxy;
 
 import io.quorate.api.client.ClientConfig;
 import io.quorate.api.grpc.ConnectionSettings;
-import io.quorate.api.listener.MemberUrl;
+import io.quorate.api.text.MemberUrl;
 
 import java.time.Duration;
 import java.util.List;

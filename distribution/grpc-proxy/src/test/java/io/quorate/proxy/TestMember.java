@@ -10,7 +10,7 @@ import io.quorate.api.grpc.ConnectionSettings;
 import io.quorate.api.grpc.Traffic;
 import io.quorate.api.listener.GrpcMount;
 import io.quorate.api.listener.Listener;
-import io.quorate.api.listener.MemberUrl;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.grpc.ServiceSettings;
 import io.quorate.engine.grpc.Services;

@@ -1,8 +1,8 @@
 package io.quorate.launcher;
 
 import io.quorate.api.listener.ConfigException;
-import io.quorate.api.listener.MemberUrl;
 import io.quorate.api.text.BadValue;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.api.text.RotatingFile;
 import io.quorate.api.tls.TlsFiles;
 import io.quorate.api.tls.TlsRange;
@@ -172,7 +172,11 @@ final class Configuration {
     /** The URLs of a flag; an empty text stands for the default. */
     private List<MemberUrl> urls(String flag) {
         String text = values.text(flag);
-        return MemberUrl.parseList(text.isEmpty() ? Flags.get(flag).fallback() : text);
+        try {
+            return MemberUrl.parseList(text.isEmpty() ? Flags.get(flag).fallback() : text);
+        } catch (BadValue e) {
+            throw new ConfigException(e.getMessage(), e);
+        }
     }
 
     /** On the command line, a member that listens must also say where clients find it. */
@@ -345,7 +349,7 @@ final class Configuration {
     }
 
     private static List<MemberUrl> at(String host, List<MemberUrl> listen) {
-        return List.of(MemberUrl.parse("http://" + host + ":" + listen.getFirst().port()));
+        return List.of(MemberUrl.of("http", host, listen.getFirst().port()));
     }
 
     /** A member that is given a name alone is a cluster of itself. */

@@ -1,9 +1,9 @@
 package io.quorate.launcher;
 
 import io.quorate.api.listener.ConfigException;
-import io.quorate.api.listener.MemberUrl;
 import io.quorate.api.text.BadValue;
 import io.quorate.api.text.GoText;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.cli.Settable;
 import io.quorate.cli.Variables;
 
@@ -272,11 +272,7 @@ record Flag(
         }
 
         private static String urls(String text) {
-            try {
-                return String.join(",", MemberUrl.texts(MemberUrl.parseList(text)));
-            } catch (ConfigException e) {
-                throw new BadValue(e.getMessage());
-            }
+            return String.join(",", MemberUrl.texts(MemberUrl.parseList(text)));
         }
 
         private static String oneOf(String text, String... choices) {

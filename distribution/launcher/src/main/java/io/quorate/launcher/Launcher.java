@@ -1,7 +1,7 @@
 package io.quorate.launcher;
 
 import io.quorate.api.listener.ConfigException;
-import io.quorate.api.listener.MemberUrl;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.cli.Distribution;
 import io.quorate.cli.SystemdNotify;
 import io.quorate.cli.Terminal;

@@ -5,6 +5,7 @@ import io.helidon.webserver.WebServer;
 import io.helidon.webserver.WebServerConfig;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.grpc.HttpCalls;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.api.tls.TlsContexts;
 
 import java.io.IOException;
@@ -208,8 +209,7 @@ public final class Listener implements AutoCloseable {
     /** The address in use, with the port that the system chose where none was given. */
     public MemberUrl bound() {
         if (url.local() || url.port() != 0) return url;
-        String text = url.scheme() + "://" + MemberUrl.hostPort(url.host(), web.port());
-        return new MemberUrl(url.scheme(), url.host(), web.port(), text);
+        return MemberUrl.of(url.scheme(), url.host(), web.port());
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.quorate.api.grpc.HttpCalls;
 import io.quorate.api.grpc.HttpReply;
 import io.quorate.api.grpc.HttpRequest;
 import io.quorate.api.grpc.ReplyHead;
+import io.quorate.api.text.MemberUrl;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.grpc.HttpCalls;
+import io.quorate.api.text.MemberUrl;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -7,7 +7,7 @@ import io.quorate.api.grpc.HeaderFields;
 import io.quorate.api.grpc.HttpReply;
 import io.quorate.api.grpc.ReplyHead;
 import io.quorate.api.listener.Listener;
-import io.quorate.api.listener.MemberUrl;
+import io.quorate.api.text.MemberUrl;
 
 import jakarta.inject.Inject;
 import jakarta.ws.rs.GET;

@@ -6,7 +6,7 @@ import io.quorate.api.grpc.ConnectionSettings;
 import io.quorate.api.grpc.Traffic;
 import io.quorate.api.listener.GrpcMount;
 import io.quorate.api.listener.Listener;
-import io.quorate.api.listener.MemberUrl;
+import io.quorate.api.text.MemberUrl;
 
 import java.time.Duration;
 import java.util.List;

@@ -5,7 +5,7 @@ import io.quorate.api.listener.ConfigException;
 import io.quorate.api.listener.Cors;
 import io.quorate.api.listener.GuardedCalls;
 import io.quorate.api.listener.KnownHosts;
-import io.quorate.api.listener.MemberUrl;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.engine.front.FrontEnd;
 import io.quorate.engine.front.Host;
 import io.quorate.engine.front.Installation;

@@ -3,8 +3,8 @@ package io.quorate.engine.server;
 import static java.lang.System.Logger.Level.DEBUG;
 import static java.lang.System.Logger.Level.WARNING;
 
-import io.quorate.api.listener.MemberUrl;
 import io.quorate.api.text.LogFields;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.engine.node.PeerConnections;
 import io.quorate.engine.node.RunningCluster;

@@ -1,8 +1,8 @@
 package io.quorate.engine.server;
 
 import io.quorate.api.listener.ConfigException;
-import io.quorate.api.listener.MemberUrl;
 import io.quorate.api.text.LogFields;
+import io.quorate.api.text.MemberUrl;
 
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;

@@ -3,8 +3,8 @@ package io.quorate.engine.server;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.listener.ConfigException;
-import io.quorate.api.listener.MemberUrl;
 import io.quorate.api.text.LogFields;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.engine.node.MemberIds;
 import io.quorate.engine.server.ServerConfig.Bootstrap;
 import io.quorate.spi.discovery.DiscoveryEnv;

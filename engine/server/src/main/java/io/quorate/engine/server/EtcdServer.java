@@ -4,8 +4,8 @@ import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.listener.ConfigException;
 import io.quorate.api.listener.Listener;
-import io.quorate.api.listener.MemberUrl;
 import io.quorate.api.text.LogFields;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.engine.calls.AuditTrail;
 import io.quorate.engine.calls.Oversight;
 import io.quorate.engine.metrics.MetricRegistry;

@@ -1,7 +1,8 @@
 package io.quorate.engine.server;
 
 import io.quorate.api.listener.ConfigException;
-import io.quorate.api.listener.MemberUrl;
+import io.quorate.api.text.BadValue;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.spi.discovery.Founders;
 
 import java.util.ArrayList;
@@ -66,7 +67,7 @@ final class InitialCluster {
         for (String text : texts) {
             try {
                 urls.add(MemberUrl.parse(text));
-            } catch (ConfigException e) {
+            } catch (BadValue e) {
                 throw new ConfigException(
                         "error setting up initial cluster: "
                                 + e.getMessage()
@@ -190,17 +191,19 @@ final class InitialCluster {
     private static TreeSet<String> resolved(Set<String> texts) {
         TreeSet<String> resolved = new TreeSet<>();
         for (String text : texts) {
-            MemberUrl url = MemberUrl.parse(text);
+            // The member list of an existing cluster may contain invalid URLs.
             resolved.add(
-                    url.local()
-                            ? text
-                            : url.scheme() + "://" + MemberUrl.hostPort(resolve(url), url.port()));
+                    MemberUrl.tryParse(text)
+                            .map(url -> url.local() ? url.text() : resolved(url))
+                            .orElse(text));
         }
         return resolved;
     }
 
-    private static String resolve(MemberUrl url) {
-        return url.host().equals("localhost") ? url.host() : HostNames.SYSTEM.address(url.host());
+    private static String resolved(MemberUrl url) {
+        String host = url.asciiHost();
+        String address = host.equals("localhost") ? host : HostNames.SYSTEM.address(host);
+        return url.scheme() + "://" + MemberUrl.hostPort(address, url.port());
     }
 
     private static String pairs(String name, Collection<String> urls) {

@@ -1,7 +1,7 @@
 package io.quorate.engine.server;
 
 import io.quorate.api.listener.ConfigException;
-import io.quorate.api.listener.MemberUrl;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.engine.node.MemberIds;
 import io.quorate.engine.node.RunningCluster;

@@ -2,8 +2,8 @@ package io.quorate.engine.server;
 
 import static java.lang.System.Logger.Level.INFO;
 
-import io.quorate.api.listener.MemberUrl;
 import io.quorate.api.text.LogFields;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.engine.node.Version;
 
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.quorate.engine.server;
 
 import io.quorate.api.listener.ConfigException;
-import io.quorate.api.listener.MemberUrl;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.api.text.RotatingFile;
 import io.quorate.api.tls.TlsFiles;
 import io.quorate.api.tls.TlsRange;

@@ -1,8 +1,9 @@
 package io.quorate.engine.server;
 
 import io.quorate.api.listener.ConfigException;
-import io.quorate.api.listener.MemberUrl;
+import io.quorate.api.text.BadValue;
 import io.quorate.api.text.LogFields;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.engine.bolt.BoltCursor;
 import io.quorate.engine.bolt.BoltFile;
 import io.quorate.engine.bolt.BoltWriter;
@@ -125,7 +126,11 @@ public final class SnapshotRestore {
         InitialCluster cluster =
                 InitialCluster.of(
                         Founders.parse(request.initialCluster, request.token), request.name);
-        cluster.check(MemberUrl.parseList(request.peerUrls));
+        try {
+            cluster.check(MemberUrl.parseList(request.peerUrls));
+        } catch (BadValue e) {
+            throw new ConfigException(e.getMessage(), e);
+        }
         List<Member> members = members(cluster);
         checkDirectories();
         PluginRegistry plugins = plugins();

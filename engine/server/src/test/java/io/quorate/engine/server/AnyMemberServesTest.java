@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 
 import io.grpc.stub.StreamObserver;
-import io.quorate.api.listener.MemberUrl;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
@@ -21,6 +20,7 @@ import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
+import io.quorate.api.text.MemberUrl;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.listener.ConfigException;
-import io.quorate.api.listener.MemberUrl;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.api.text.RotatingFile;
 import io.quorate.engine.node.Upkeep;
 import io.quorate.engine.server.ServerConfig.Addresses;

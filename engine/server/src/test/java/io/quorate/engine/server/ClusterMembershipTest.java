@@ -9,7 +9,6 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
-import io.quorate.api.listener.MemberUrl;
 import io.quorate.api.proto.AuthEnableRequest;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthUserAddRequest;
@@ -29,6 +28,7 @@ import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.SnapshotRequest;
 import io.quorate.api.proto.StatusRequest;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.engine.server.ServerConfig.Cluster;
 
 import org.junit.jupiter.api.Tag;

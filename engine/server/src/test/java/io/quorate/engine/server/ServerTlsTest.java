@@ -10,7 +10,7 @@ import io.quorate.api.client.Client;
 import io.quorate.api.client.ClientConfig;
 import io.quorate.api.client.Tls;
 import io.quorate.api.listener.ConfigException;
-import io.quorate.api.listener.MemberUrl;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.api.tls.ChannelSocket;
 import io.quorate.api.tls.TlsFiles;
 import io.quorate.api.tls.TlsRange;

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.quorate.api.listener.MemberUrl;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseTimeToLiveRequest;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.api.tls.TlsFiles;
 import io.quorate.api.tls.TlsRange;
 import io.quorate.api.tls.UnixUrl;

@@ -1,4 +1,4 @@
-package io.quorate.api.listener;
+package io.quorate.api.text;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -17,6 +17,8 @@ class MemberUrlTest {
         "http://127.0.0.1:2379, http, 127.0.0.1, 2379",
         "HTTPS://a.b:1, https, a.b, 1",
         "http://[::1]:2380, http, ::1, 2380",
+        "http://stack_etcd1:2380, http, stack_etcd1, 2380",
+        "http://[fe80::1%25eth0]:2380, http, fe80::1%eth0, 2380",
         "http://:80, http, '', 80",
         "unix:///run/etcd, unix, /run/etcd, 0",
         "unixs:etcd.sock, unixs, etcd.sock, 0",
@@ -37,7 +39,7 @@ class MemberUrlTest {
                 ":foo | parse \":foo\": missing protocol scheme",
                 "http:a | URL address does not have the form \"host:port\": http:a",
                 "http://a | URL address does not have the form \"host:port\": http://a",
-                "http://::1:80 | URL address does not have the form \"host:port\": http://::1:80",
+                "http://::1:80 | parse \"http://::1:80\": invalid port \"::1:80\" after host",
                 "http://a b:1 | parse \"http://a b:1\": invalid character \" \" in host name",
                 "http://a:1/ | URL must not contain a path: http://a:1/",
                 "http://a:1?x | URL must end after its port: http://a:1?x",
@@ -45,8 +47,7 @@ class MemberUrlTest {
             },
             ignoreLeadingAndTrailingWhitespace = true)
     void whatIsNoUrlIsRefusedInGosWords(String text, String message) {
-        String refused =
-                assertThrows(ConfigException.class, () -> MemberUrl.parse(text)).getMessage();
+        String refused = assertThrows(BadValue.class, () -> MemberUrl.parse(text)).getMessage();
         assertEquals(message.strip(), refused.strip());
     }
 

@@ -1,0 +1,251 @@
+package io.quorate.api.text;
+
+import java.util.HexFormat;
+import java.util.Locale;
+
+/**
+ * A URL split by the rules of Go 1.26's {@code url.Parse}, with Go's error messages. Immutable.
+ *
+ * <p>{@link java.net.URI} follows RFC 2396 and has no host for names such as {@code stack_etcd1}.
+ * Use {@link MemberUrl} for listen, advertise and peer URLs, and this class for URLs that may have
+ * a path or lack a port.
+ *
+ * @param scheme in lower case; empty if there is none
+ * @param host decoded, without brackets, with the zone of an IPv6 address; may be empty
+ * @param port decimal digits, possibly none or too many for a port
+ * @param hostPort decoded host and port as written, like Go's {@code URL.Host}
+ * @param path decoded; for a URL such as {@code unix:a/b}, the undecoded part after the colon
+ * @param suffix the query and the fragment with their delimiters, as written
+ * @param base the URL without the suffix, normalized like Go's {@code URL.String}
+ */
+public record GoUrl(
+        String scheme,
+        String host,
+        String port,
+        String hostPort,
+        String path,
+        String suffix,
+        String base) {
+    // What each component may contain unescaped, besides the unreserved characters of RFC 3986.
+    private static final String HOST = "!$&'()*+,;=:[]<>\"";
+    private static final String USER_READ = "!$&'()*+,;=:@%";
+    private static final String USER_WRITTEN = "$&+,;=";
+    private static final String PATH_READ = "!$&'()*+,;=:@[]%/";
+    private static final String PATH_WRITTEN = "$&+,;=:@/";
+
+    private static final String ESCAPED_PERCENT = "%25";
+
+    /**
+     * Parses an absolute or relative URL.
+     *
+     * @throws BadValue with a message such as {@code parse "http://a:b": invalid port ":b" after
+     *     host}
+     */
+    public static GoUrl parse(String text) {
+        String all = Bytes.ofText(text);
+        int hash = all.indexOf('#');
+        String named = hash < 0 ? all : all.substring(0, hash);
+        String fragment = hash < 0 || hash == all.length() - 1 ? "" : all.substring(hash);
+        try {
+            GoUrl url = split(named, fragment);
+            // Go's message includes the fragment only if the error is in it.
+            named = all;
+            decode(fragment);
+            return url;
+        } catch (BadValue e) {
+            throw new BadValue(
+                    Bytes.toText("parse " + GoText.quote(named) + ": " + e.getMessage()));
+        }
+    }
+
+    /** Whether the host is followed by a colon, as {@code net.SplitHostPort} requires. */
+    boolean splitsIntoHostAndPort() {
+        return hostPort.endsWith(":" + port) && host.indexOf(']') < 0;
+    }
+
+    @Override
+    public String toString() {
+        return base + suffix;
+    }
+
+    /** Percent-encodes a decoded host, as in {@code [fe80::1%25eth0]}. */
+    static String encodeHost(String hostPort) {
+        return encode(Bytes.ofText(hostPort), HOST);
+    }
+
+    // The methods below work on strings of UTF-8 bytes, as Go does.
+
+    private static GoUrl split(String url, String fragment) {
+        if (url.chars().anyMatch(c -> c < ' ' || c == 0x7f)) {
+            throw new BadValue("net/url: invalid control character in URL");
+        }
+        String scheme = scheme(url);
+        String base = scheme.isEmpty() ? "" : scheme + ":";
+        int question = url.indexOf('?');
+        String rest = url.substring(base.length(), question < 0 ? url.length() : question);
+        String suffix = Bytes.toText((question < 0 ? "" : url.substring(question)) + fragment);
+        if (!rest.startsWith("/")) {
+            if (!scheme.isEmpty()) {
+                String opaque = Bytes.toText(rest);
+                return new GoUrl(scheme, "", "", "", opaque, suffix, base + opaque);
+            }
+            if (rest.split("/", 2)[0].contains(":")) {
+                throw new BadValue("first path segment in URL cannot contain colon");
+            }
+        }
+        String hostPort = "";
+        if (rest.startsWith("//") && !(scheme.isEmpty() && rest.startsWith("///"))) {
+            int slash = rest.indexOf('/', 2);
+            String authority = rest.substring(2, slash < 0 ? rest.length() : slash);
+            rest = slash < 0 ? "" : rest.substring(slash);
+            int at = authority.lastIndexOf('@');
+            hostPort = hostPort(authority.substring(at + 1), scheme);
+            String user = at < 0 ? "" : user(authority.substring(0, at)) + "@";
+            if (!(authority + rest).isEmpty()) base += "//" + user + encode(hostPort, HOST);
+        }
+        String path = decode(rest);
+        base += consistsOf(rest, PATH_READ) ? rest : encode(path, PATH_WRITTEN);
+        int colon = hostPort.lastIndexOf(':');
+        boolean hasPort = colon >= 0 && isPort(hostPort.substring(colon));
+        String host = hasPort ? hostPort.substring(0, colon) : hostPort;
+        if (host.startsWith("[")) host = host.substring(1, host.length() - 1);
+        return new GoUrl(
+                scheme,
+                Bytes.toText(host),
+                hasPort ? hostPort.substring(colon + 1) : "",
+                Bytes.toText(hostPort),
+                Bytes.toText(path),
+                suffix,
+                base);
+    }
+
+    /** Returns the scheme (RFC 3986, section 3.1) in lower case, or an empty string. */
+    private static String scheme(String url) {
+        for (int i = 0; i < url.length(); i++) {
+            char c = url.charAt(i);
+            if (c == ':') {
+                if (i == 0) throw new BadValue("missing protocol scheme");
+                return url.substring(0, i).toLowerCase(Locale.ROOT);
+            }
+            if (!isLetter(c) && (i == 0 || !isDigit(c) && "+-.".indexOf(c) < 0)) break;
+        }
+        return "";
+    }
+
+    /** Validates and decodes the part of an authority after the user. */
+    private static String hostPort(String written, String scheme) {
+        int open = written.lastIndexOf('[');
+        if (open > 0) throw new BadValue("invalid IP-literal");
+        if (open == 0) {
+            int close = written.lastIndexOf(']');
+            if (close < 0) throw new BadValue("missing ']' in host");
+            String port = written.substring(close + 1);
+            requirePort(port);
+            return "[" + ipv6(written.substring(1, close)) + "]" + port;
+        }
+        boolean web = scheme.equals("http") || scheme.equals("https");
+        int colon = web ? written.indexOf(':') : written.lastIndexOf(':');
+        if (colon >= 0) requirePort(written.substring(colon));
+        return decodeHost(written, false);
+    }
+
+    /** Decodes an IPv6 address with an optional zone (RFC 6874). */
+    private static String ipv6(String written) {
+        int percent = written.indexOf(ESCAPED_PERCENT);
+        String address = decodeHost(percent < 0 ? written : written.substring(0, percent), false);
+        String zone = percent < 0 ? "" : decodeHost(written.substring(percent), true);
+        if (zone.equals("%") || IpLiteral.parse(address).isEmpty()) {
+            throw new BadValue(
+                    "invalid host: ParseAddr("
+                            + GoText.quote(address + zone)
+                            + "): unable to parse IP");
+        }
+        if (address.indexOf(':') < 0) throw new BadValue("invalid IP-literal");
+        return address + zone;
+    }
+
+    /**
+     * A host name may escape only non-ASCII bytes; a zone only what needs no escape, or a space.
+     */
+    private static String decodeHost(String written, boolean zone) {
+        for (int i = 0; i < written.length(); i++) {
+            char c = written.charAt(i);
+            if (c == '%') {
+                char value = escapeAt(written, i);
+                boolean allowed = zone ? value == ' ' || isIn(value, HOST) : value >= 0x80;
+                if (!allowed && value != '%') throw badEscape(written, i);
+                i += 2;
+            } else if (c < 0x80 && !isIn(c, HOST)) {
+                throw new BadValue(
+                        "invalid character " + GoText.quote(String.valueOf(c)) + " in host name");
+            }
+        }
+        return decode(written);
+    }
+
+    private static String user(String written) {
+        if (!consistsOf(written, USER_READ)) throw new BadValue("net/url: invalid userinfo");
+        String[] parts = written.split(":", 2);
+        for (int i = 0; i < parts.length; i++) parts[i] = encode(decode(parts[i]), USER_WRITTEN);
+        return String.join(":", parts);
+    }
+
+    private static void requirePort(String colonAndDigits) {
+        if (!colonAndDigits.isEmpty() && !isPort(colonAndDigits)) {
+            throw new BadValue("invalid port " + GoText.quote(colonAndDigits) + " after host");
+        }
+    }
+
+    private static boolean isPort(String text) {
+        return text.startsWith(":") && text.chars().skip(1).allMatch(GoUrl::isDigit);
+    }
+
+    private static String decode(String written) {
+        StringBuilder decoded = new StringBuilder(written.length());
+        for (int i = 0; i < written.length(); i++) {
+            char c = written.charAt(i);
+            decoded.append(c == '%' ? escapeAt(written, i) : c);
+            if (c == '%') i += 2;
+        }
+        return decoded.toString();
+    }
+
+    private static char escapeAt(String written, int at) {
+        if (at + 2 >= written.length()
+                || !HexFormat.isHexDigit(written.charAt(at + 1))
+                || !HexFormat.isHexDigit(written.charAt(at + 2))) {
+            throw badEscape(written, at);
+        }
+        return (char) HexFormat.fromHexDigits(written, at + 1, at + 3);
+    }
+
+    private static BadValue badEscape(String written, int at) {
+        String escape = written.substring(at, Math.min(at + 3, written.length()));
+        return new BadValue("invalid URL escape " + GoText.quote(escape));
+    }
+
+    private static String encode(String bytes, String unescaped) {
+        StringBuilder encoded = new StringBuilder(bytes.length());
+        for (char c : bytes.toCharArray()) {
+            if (isIn(c, unescaped)) encoded.append(c);
+            else encoded.append('%').append(HexFormat.of().withUpperCase().toHexDigits((byte) c));
+        }
+        return encoded.toString();
+    }
+
+    private static boolean consistsOf(String bytes, String allowed) {
+        return bytes.chars().allMatch(c -> isIn(c, allowed));
+    }
+
+    private static boolean isIn(int c, String allowed) {
+        return isLetter(c) || isDigit(c) || "-._~".indexOf(c) >= 0 || allowed.indexOf(c) >= 0;
+    }
+
+    private static boolean isLetter(int c) {
+        return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z';
+    }
+
+    private static boolean isDigit(int c) {
+        return c >= '0' && c <= '9';
+    }
+}
