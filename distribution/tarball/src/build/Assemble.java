@@ -174,7 +174,9 @@ public final class Assemble {
                 Map.of("JAVA_HOME", System.getProperty("java.home")));
     }
 
-    /** What the scripts do behind their first start in a new place. */
+    /**
+     * Records the AOT caches of the directory. A program whose recording fails runs without one.
+     */
     private static void recordCaches(Path home) throws Exception {
         Map<String, String> record =
                 Map.of("JAVA_HOME", System.getProperty("java.home"), "QUORATE_AOT", "record");
@@ -182,7 +184,11 @@ public final class Assemble {
             Files.deleteIfExists(home.resolve("lib/" + tool.getKey() + ".aot.stamp"));
             List<String> command = new ArrayList<>(tool.getValue());
             command.set(0, home.resolve("bin/" + command.getFirst()).toString());
-            run(command, record);
+            try {
+                run(command, record);
+            } catch (IOException e) {
+                System.err.println(e.getMessage());
+            }
         }
     }
 

@@ -1,25 +1,27 @@
-# How the scripts of this folder start Java. They set
+# Starts the JVM for the scripts in this directory. They set
 #
-# home    the folder that the tarball was unpacked to
-# tool    the program's name, also that of its start-up cache, lib/$tool.aot
-# jvm     options of the JVM, in words
-# warmup  module/class whose run the cache is recorded from; empty for no cache
-# modules those that the program consists of, by the beginnings of their jars' names; empty for all in lib. Through the
-#         services that they offer the JVM takes in all that it finds, which is a third of a gateway's start
+# home    the installation directory
+# tool    the program's name; its AOT cache is lib/$tool.aot
+# jvm     JVM options, separated by spaces
+# warmup  module/class of the training run for the AOT cache; empty for no cache
+# modules name prefixes of the program's jars; empty for all jars in lib. Service binding resolves every module on
+#         the path, which costs a third of the gateway's start-up time
 #
-# and, having sourced this, call start with what follows java's options. From the environment:
+# then source this file and call start with the arguments that follow the JVM options. Environment variables:
 #
-# JAVA_HOME          the JDK to use, before any other; not in the image and the packages, whose runtime is pinned
-# QUORATE_JAVA_OPTS  further options of the JVM, such as -Xmx4g
-# QUORATE_AOT        "off" neither uses nor makes the cache; "record" makes it where it is missing, and starts nothing
+# JAVA_HOME          the preferred JDK; ignored by the image and the packages, whose runtime is pinned
+# QUORATE_JAVA_OPTS  additional JVM options, such as -Xmx4g
+# QUORATE_AOT        "record" records the AOT cache if it is missing or stale, and exits; "off" ignores the cache
 #
-# The usual start forks nothing: some processes more would take as long as the JVM itself.
+# A normal start never records: the training run opens ports that the configuration does not name.
+# With a current cache the script does not fork, which would take as long as starting the JVM.
 
 # The cache is mapped where it was made for: to move it, the JVM would read and copy all of it (ADR 27).
 jvm="-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $jvm -XX:-UsePerfData -Xlog:disable -Xlog:all=error:stderr"
 jdk=${JAVA_HOME-}
 [ ! -e "$home/runtime/pinned" ] || jdk=
-stamp=$home/lib/$tool.aot.stamp
+cache=$home/lib/$tool.aot
+stamp=$cache.stamp
 path=
 for module in $modules; do
   for jar in "$home/lib/$module-"*.jar; do path=$path${path:+:}$jar; done
@@ -27,7 +29,7 @@ done
 path=${path:-$home/lib}
 
 java_major() {
-  "$1" -XshowSettings:properties -version 2>&1 | sed -n 's/^ *java\.specification\.version = //p'
+  JAVA_TOOL_OPTIONS= JDK_JAVA_OPTIONS= _JAVA_OPTIONS= "$1" -XshowSettings:properties -version 2>&1 | sed -n 's/^ *java\.specification\.version = //p'
 }
 
 find_java() {
@@ -85,13 +87,15 @@ write_stamp() {
   printf '%s\n' "$java" "$asked" "$described" >"$stamp"
 }
 
-# Records the cache for this place and JDK, when the folder may be written to. It takes some seconds.
+# Records the AOT cache for this directory and JDK in the foreground. The stamp is written last, so an interrupted
+# recording is never used.
 record() {
-  cache=$home/lib/$tool.aot
-  # A recording that was killed leaves its lock behind.
-  find "$cache.lock" -maxdepth 0 -mmin +5 -exec rmdir {} \; 2>/dev/null || true
-  mkdir "$cache.lock" 2>/dev/null || return 0
-  rm -f "$cache" "$stamp"
+  [ -n "$warmup" ] || return 0
+  if [ ! -w "$home/lib" ]; then
+    echo "$tool: cannot record the AOT cache: $home/lib is not writable; run this command as its owner" >&2
+    exit 1
+  fi
+  rm -f "$stamp" "$cache"
   # The cache is to say nothing of these methods. What loads and links classes is hot in the recording only, and each start
   # would compile it. Ciphers and checksums would wait long for the optimizing compiler, which makes them many times as fast.
   unrecorded=-XX:CompileCommand=quiet
@@ -101,26 +105,38 @@ record() {
     unrecorded="$unrecorded -XX:CompileCommand=exclude,$prefix*::*"
   done
   # Without the optimizing compiler: each start would repeat its work at once, when a member has no time for it.
-  if "$java" -XX:TieredStopAtLevel=2 $unrecorded $jvm -XX:AOTCacheOutput="$cache" -p "$path" -m "$warmup" >"$cache.log" 2>&1; then
-    rm -f "$cache.log"
-  else
-    # $cache.log says why; starts go without the cache.
+  if ! "$java" -XX:TieredStopAtLevel=2 $unrecorded $jvm ${QUORATE_JAVA_OPTS-} -XX:AOTCacheOutput="$cache" \
+      -p "$path" -m "$warmup" >"$cache.log" 2>&1; then
     rm -f "$cache"
+    echo "$tool: cannot record the AOT cache, see $cache.log; $tool also works without it" >&2
+    exit 1
   fi
-  # After a failure too: another try would end the same and cost as much.
+  rm -f "$cache.log"
   write_stamp
-  rmdir "$cache.lock"
 }
 
-# The first start in a new place does not wait for the cache: that is recorded behind it, by a process that gives way to
-# all others and that this one is not the parent of.
-record_behind() {
-  [ -n "$warmup" ] && [ -z "${QUORATE_AOT-}" ] && [ -w "$home/lib" ] && [ ! -e "$home/runtime/pinned" ] || return 0
-  (
-    trap '' HUP INT
-    renice -n 19 -p "$(sh -c 'echo $PPID')" >/dev/null 2>&1 || true
-    record &
-  ) </dev/null >/dev/null 2>&1
+# Exports the caller's value of a variable as QUORATE_CALLER_<name>: "=" and the value, or empty if it is not set.
+# CallerEnvironment restores it for the commands that a program runs for the user.
+save() {
+  eval "export QUORATE_CALLER_$1=\"\${$1+=\$$1}\""
+}
+
+# Makes the JVM independent of the caller's locale and of settings that are meant for other Java programs.
+isolate() {
+  for variable in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS CLASSPATH LC_ALL; do
+    save $variable
+    unset $variable
+  done
+  # The JVM decodes arguments, variables and file names with the locale's charset; no option overrides that.
+  export LC_ALL=C.UTF-8
+  # The JVM rejects two collectors, so the operator's choice disables ours.
+  case ${QUORATE_JAVA_OPTS-} in
+    *-XX:+UseG1GC* | *-XX:+UseSerialGC* | *-XX:+UseParallelGC* | *-XX:+UseZGC* | *-XX:+UseShenandoahGC*)
+      jvm="$jvm -XX:-UseG1GC -XX:-UseSerialGC"
+      ;;
+  esac
+  # ZGC has no compressed object pointers and cannot map a cache that was recorded with them.
+  case ${QUORATE_JAVA_OPTS-} in *-XX:+UseZGC*) cached= ;; esac
 }
 
 start() {
@@ -135,13 +151,22 @@ start() {
       cached=
     fi
   fi
-  if [ "${QUORATE_AOT-}" = record ]; then
-    [ -n "$cached" ] || record
-    exit 0
-  fi
-  [ -n "$cached" ] || record_behind
-  if [ -n "$cached" ] && [ -z "${QUORATE_AOT-}" ] && [ -f "$home/lib/$tool.aot" ]; then
-    exec "$java" "-XX:AOTCache=$home/lib/$tool.aot" $jvm ${QUORATE_JAVA_OPTS-} -p "$path" "$@"
-  fi
+  isolate
+  case ${QUORATE_AOT-} in
+    record)
+      [ -n "$cached" ] && [ -f "$cache" ] || record
+      exit 0
+      ;;
+    off) ;;
+    '')
+      if [ -n "$cached" ] && [ -f "$cache" ]; then
+        exec "$java" "-XX:AOTCache=$cache" $jvm ${QUORATE_JAVA_OPTS-} -p "$path" "$@"
+      fi
+      ;;
+    *)
+      echo "$tool: invalid QUORATE_AOT \"$QUORATE_AOT\"; use \"record\" or \"off\", or unset it" >&2
+      exit 1
+      ;;
+  esac
   exec "$java" $jvm ${QUORATE_JAVA_OPTS-} -p "$path" "$@"
 }

@@ -178,7 +178,7 @@ final class AddressesTest {
                         "--advertise-client-urls=" + url,
                         "--cert-file=" + authority.certificate("localhost"),
                         "--key-file=" + authority.key("localhost"));
-        member.with("JDK_JAVA_OPTIONS", "-Djava.io.tmpdir=" + temporary);
+        member.with("QUORATE_JAVA_OPTS", "-Djava.io.tmpdir=" + temporary);
         List<String> where = List.of("--endpoints=" + url, "--cacert=" + authority.ca());
         for (int life = 0; life < 2; life++) {
             member.start();

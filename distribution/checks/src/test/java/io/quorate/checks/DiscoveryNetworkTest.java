@@ -85,7 +85,7 @@ final class DiscoveryNetworkTest {
                     .also("--peer-auto-tls=" + scheme.equals("https"))
                     .with("ETCD_INITIAL_CLUSTER", list.replace("http", scheme))
                     .with("ETCD_INITIAL_CLUSTER_STATE", "new")
-                    .with("JDK_JAVA_OPTIONS", names)
+                    .with("QUORATE_JAVA_OPTS", names)
                     .launch();
         }
         threeAreOneCluster();
@@ -97,7 +97,7 @@ final class DiscoveryNetworkTest {
                     "lease keep-alive --once " + lease,
                     "lease " + lease + " keepalived with TTL(600)");
         }
-        String old = "ETCDCTL_API=2 JDK_JAVA_OPTIONS=" + names + " " + Binaries.ownEtcdctl();
+        String old = "ETCDCTL_API=2 QUORATE_JAVA_OPTS=" + names + " " + Binaries.ownEtcdctl();
         assertEquals(
                 "",
                 client.run(

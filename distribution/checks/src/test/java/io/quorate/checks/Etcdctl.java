@@ -72,12 +72,10 @@ record Etcdctl(String version, Path executable) {
 
     /**
      * Standard error without what only one of the two kinds can tell: a Go program its connection
-     * and stack (the peer, the balancer's last words, the stack of a fatal log line), ours that it
-     * is in a new place.
+     * and stack (the peer, the balancer's last words, the stack of a fatal log line).
      */
     static String withoutInternals(String errors) {
-        return errors.replaceAll("etcdctl: recording the start-up cache .*\\R", "")
-                .replaceAll("\"peer\":\"[^\"]*\",", "")
+        return errors.replaceAll("\"peer\":\"[^\"]*\",", "")
                 .replaceAll("(code = DeadlineExceeded desc = )(\\\\\"|[^\"])*", "$1…")
                 .replaceAll(",\"stacktrace\":\"(\\\\.|[^\"])*\"", "");
     }

@@ -1,6 +1,7 @@
 package io.quorate.ctl;
 
 import io.quorate.api.text.Bytes;
+import io.quorate.api.text.CallerEnvironment;
 import io.quorate.api.text.GoText;
 
 import java.io.File;
@@ -39,6 +40,7 @@ public final class ChildProcess {
                         .redirectInput(new File("/dev/null"))
                         .redirectOutput(ProcessBuilder.Redirect.INHERIT)
                         .redirectError(ProcessBuilder.Redirect.INHERIT);
+        CallerEnvironment.restore(builder);
         variables.forEach((name, value) -> builder.environment().put(name, Bytes.toText(value)));
         try {
             return builder.start().waitFor();

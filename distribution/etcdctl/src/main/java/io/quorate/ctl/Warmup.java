@@ -59,7 +59,7 @@ import javax.net.ssl.SSLSocketFactory;
 
 /**
  * Some commands against a server of canned answers in this process, for the JVM to record the
- * tool's start-up cache from. {@code bin/etcdctl} runs this once in a new place.
+ * tool's start-up cache from. {@code QUORATE_AOT=record bin/etcdctl} runs it.
  */
 public final class Warmup {
     private static final int ROUNDS = 30;

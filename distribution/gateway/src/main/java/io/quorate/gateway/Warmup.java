@@ -13,7 +13,7 @@ import java.util.List;
 
 /**
  * A gateway in this process that forwards a little, for the JVM to record the start-up cache from.
- * {@code bin/etcd gateway} runs this once in a new place.
+ * {@code QUORATE_AOT=record bin/etcd gateway} runs it.
  */
 public final class Warmup {
     private static final int ROUNDS = 2_000;

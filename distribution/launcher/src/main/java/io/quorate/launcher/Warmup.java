@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /**
  * A short life of a real cluster, for the JVM to record its start-up cache from: three members
  * start in a temporary directory on loopback ports of their own, answer {@link WarmupCalls}, some
- * of them with TLS or through a proxy, and stop. {@code bin/etcd} runs this once in a new place.
+ * of them with TLS or through a proxy, and stop. Only {@code QUORATE_AOT=record bin/etcd} runs it.
  *
  * <p>The cache holds the classes, and which methods were compiled. A later JVM compiles those at
  * their first calls, and without the profiling that makes young code slow. So leaders and followers
@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 public final class Warmup {
     private static final int MEMBERS = 3;
 
-    /** The recording gives way to all other processes, so anything may take long. */
+    /** Generous, because builds record on busy machines. */
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     private Warmup() {}

@@ -24,7 +24,7 @@ final class Caches {
      * on how much memory it has.
      */
     private static final String PORTABLE =
-            "JAVA_TOOL_OPTIONS=-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:MaxRAM=8g";
+            "QUORATE_JAVA_OPTS=-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:MaxRAM=8g";
 
     private Caches() {}
 
@@ -35,18 +35,20 @@ final class Caches {
         notes.accept("recording start-up caches");
         for (String command : List.of("etcd", "etcdctl")) {
             if (!Files.exists(stage.home().resolve("bin").resolve(command))) continue;
-            inside(
-                    stage,
-                    "QUORATE_AOT=record",
-                    PORTABLE,
-                    stage.recipe().home() + "/bin/" + command);
-            Path failure = stage.home().resolve("lib/" + command + ".aot.log");
-            if (Files.exists(failure)) {
+            try {
+                inside(
+                        stage,
+                        "QUORATE_AOT=record",
+                        PORTABLE,
+                        stage.recipe().home() + "/bin/" + command);
+            } catch (PackException e) {
+                Path log = stage.home().resolve("lib/" + command + ".aot.log");
+                if (!Files.exists(log)) throw e;
                 notes.accept(
                         command
-                                + " gets no start-up cache; its trial run failed:\n"
-                                + Files.readString(failure));
-                Files.delete(failure);
+                                + " gets no AOT cache; its training run failed:\n"
+                                + Files.readString(log));
+                Files.delete(log);
             }
         }
         for (Path left : Trees.list(stage.root().resolve("tmp"))) Trees.delete(left);

@@ -12,11 +12,12 @@ import io.quorate.spi.plugin.Settings;
  */
 record StateSettings(long memBytes, int blockBytes, long cacheBytes, int tablesMax) {
     static StateSettings of(Settings settings) {
+        long share = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
         StateSettings read =
                 new StateSettings(
-                        settings.bytes("memtable-bytes", 64L << 20, 4L << 10, 4L << 30),
+                        settings.bytes("memtable-bytes", share, 4L << 10, 4L << 30),
                         (int) settings.bytes("block-bytes", 16L << 10, 256, 4L << 20),
-                        settings.bytes("cache-bytes", 64L << 20, 0, 1L << 40),
+                        settings.bytes("cache-bytes", share, 0, 1L << 40),
                         (int) settings.number("tables-max", 12, 1, 64));
         settings.refuseUnknown();
         return read;

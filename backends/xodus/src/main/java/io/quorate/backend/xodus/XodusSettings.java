@@ -14,11 +14,11 @@ record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
     private static final long MIB = 1 << 20;
 
     static XodusSettings ofLog(Settings settings) {
-        return of(settings, 16 * MIB);
+        return of(settings, Math.min(16 * MIB, Runtime.getRuntime().maxMemory() / 32));
     }
 
     static XodusSettings ofState(Settings settings) {
-        return of(settings, 128 * MIB);
+        return of(settings, Math.min(128 * MIB, Runtime.getRuntime().maxMemory() / 8));
     }
 
     private static XodusSettings of(Settings settings, long cacheBytes) {

@@ -1,5 +1,6 @@
 package io.quorate.engine.server;
 
+import io.quorate.api.text.CallerEnvironment;
 import io.quorate.api.text.JsonWriter;
 import io.quorate.engine.state.KeyRows;
 import io.quorate.engine.state.KeyValue;
@@ -51,7 +52,7 @@ final class KeyTransformer implements AutoCloseable {
         Instant now = Instant.now();
         this.time = TimeUnit.SECONDS.toNanos(now.getEpochSecond()) + now.getNano();
         this.process =
-                new ProcessBuilder(program.toString())
+                CallerEnvironment.restore(new ProcessBuilder(program.toString()))
                         .redirectError(ProcessBuilder.Redirect.INHERIT)
                         .start();
         this.nodes = new BufferedOutputStream(process.getOutputStream(), 1 << 16);
