@@ -96,6 +96,7 @@
     <mima.version>2.4.36</mima.version>
     <slf4j.version>2.0.18</slf4j.version>
     <junit.version>6.1.3</junit.version>
+    <jazzer.version>0.30.0</jazzer.version>
     <jmh.version>1.37</jmh.version>
     <jetcd.version>0.8.7</jetcd.version>
     <google-java-format.version>2.0.0</google-java-format.version>
@@ -257,6 +258,11 @@
             <artifactId>opencensus-impl</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.code-intelligence</groupId>
+        <artifactId>jazzer</artifactId>
+        <version>${jazzer.version}</version>
       </dependency>
       <dependency>
         <groupId>org.openjdk.jmh</groupId>
@@ -601,6 +607,11 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
+        <artifactId>quorate-distribution-fuzz</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
         <artifactId>quorate-engine-checker</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -895,6 +906,7 @@
         <module>transports/hazelcast</module>
         <module>engine/checker</module>
         <module>engine/simulator</module>
+        <module>distribution/fuzz</module>
         <module>distribution/embedded</module>
         <module>distribution/embedded-junit</module>
         <module>distribution/benchmarks</module>

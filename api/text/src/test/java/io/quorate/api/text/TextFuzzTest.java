@@ -1,0 +1,50 @@
+package io.quorate.api.text;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.fuzz.FuzzTarget;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+
+/** Fuzz targets for the JSON reader and for Go's text forms. */
+class TextFuzzTest {
+    @FuzzTarget(rejects = IllegalArgumentException.class)
+    void json(byte[] input) {
+        String text = new String(input, StandardCharsets.UTF_8);
+        assertEquals(text, assertDoesNotThrow(() -> JsonReader.parse(JsonWriter.quote(text))));
+        JsonReader.parse(text);
+        JsonReader reader = new JsonReader(text);
+        assertDoesNotThrow(() -> reader.skip());
+        assertDoesNotThrow(reader::end);
+    }
+
+    static List<String> jsonSeeds() {
+        return List.of("{\"a\":[1,-2.5e3,true,null],\"b\":{\"c\":\"\\u00e9\\n\"}}", "[[],{}]");
+    }
+
+    /** The first byte selects the parser. */
+    @FuzzTarget(rejects = BadValue.class)
+    void goText(byte[] input) {
+        if (input.length == 0) return;
+        String text = Bytes.of(input).substring(1);
+        assertEquals(text, assertDoesNotThrow(() -> GoText.unquote(GoText.quote(text))));
+        switch (input[0]) {
+            case 'b' -> GoText.parseBool(text);
+            case 'i' -> GoText.parseInt(text, 0);
+            case 'u' -> GoText.parseUint(text, 16);
+            case 'q' -> GoText.unquote(text);
+            default -> {
+                Duration duration = GoText.parseDuration(text);
+                String printed = GoText.duration(duration);
+                assertEquals(duration, assertDoesNotThrow(() -> GoText.parseDuration(printed)));
+            }
+        }
+    }
+
+    static List<String> goTextSeeds() {
+        return List.of("btrue", "i-0x1_f", "uffff", "q\"a\\x00\\u00e9\\101\"", "d-1h2.5m3µs");
+    }
+}
