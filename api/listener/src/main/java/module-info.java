@@ -12,6 +12,7 @@ module io.quorate.api.listener {
     requires io.helidon.http;
     requires io.helidon.http.encoding;
     requires io.helidon.http.media;
+    requires jdk.management;
 
     exports io.quorate.api.listener;
 

@@ -4,12 +4,10 @@ module io.quorate.engine.server {
     requires transitive io.quorate.engine.node;
     requires transitive io.quorate.api.listener;
     requires transitive io.quorate.api.tls;
-    requires java.management;
     // What plugins may use of the JDK beyond what the server uses itself.
     requires java.sql;
     requires jdk.net;
     requires jdk.unsupported;
-    requires jdk.management;
     requires io.quorate.api.gateway;
     requires io.quorate.api.grpc;
     requires transitive io.quorate.api.text;

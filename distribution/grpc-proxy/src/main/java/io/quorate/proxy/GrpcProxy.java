@@ -10,6 +10,7 @@ import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.grpc.Traffic;
 import io.quorate.api.listener.ConfigException;
+import io.quorate.api.listener.FileDescriptors;
 import io.quorate.api.listener.GrpcMount;
 import io.quorate.api.listener.Listener;
 import io.quorate.api.proto.AuthGrpc;
@@ -145,20 +146,27 @@ public final class GrpcProxy implements AutoCloseable {
                         : services.all();
         HttpRouting.Builder routing = HttpRouting.builder();
         pages.addTo(routing);
+        int connections = FileDescriptors.connectionsPerListener(1 + front.metrics().size());
         listeners.add(
                 Listener.start(
                         front.listen(),
                         routing,
                         front.tls(),
                         false,
-                        web ->
-                                mount =
-                                        GrpcMount.install(
-                                                web, all, front.connections(), Traffic.NONE)));
+                        web -> {
+                            web.maxTcpConnections(connections);
+                            mount = GrpcMount.install(web, all, front.connections(), Traffic.NONE);
+                        }));
         for (MemberUrl url : front.metrics()) {
             HttpRouting.Builder alone = HttpRouting.builder();
             pages.addTo(alone);
-            listeners.add(Listener.start(url, alone, front.tls(), false, web -> {}));
+            listeners.add(
+                    Listener.start(
+                            url,
+                            alone,
+                            front.tls(),
+                            false,
+                            web -> web.maxTcpConnections(connections)));
         }
         LOG.log(INFO, "started gRPC proxy", LogFields.of("address", address().hostPort()));
     }

@@ -193,7 +193,9 @@ final class RaftLogView {
             throw new IllegalStateException(
                     "tocommit(%d) is out of range [lastIndex(%d)]. Was the raft log corrupted,"
                                     .formatted(index, lastIndex())
-                            + " truncated, or lost?");
+                            + " truncated, or lost? This member lacks entries that it had"
+                            + " acknowledged: remove it from the cluster, delete its data"
+                            + " directory, and add it again as a new member.");
         }
         committed = index;
     }

@@ -13,6 +13,7 @@ import io.quorate.api.grpc.HttpCalls;
 import io.quorate.api.grpc.HttpRequest;
 import io.quorate.api.grpc.Traffic;
 import io.quorate.api.listener.Cors;
+import io.quorate.api.listener.FileDescriptors;
 import io.quorate.api.listener.GrpcMount;
 import io.quorate.api.listener.GuardedCalls;
 import io.quorate.api.listener.KnownHosts;
@@ -240,9 +241,18 @@ final class ClientListeners implements AutoCloseable {
                 secrets.client(),
                 config.machine().reusePort(),
                 listener -> {
+                    listener.maxTcpConnections(connectionsPerListener());
                     mounts.add(GrpcMount.install(listener, grpc, calls, connection(), traffic));
                     WaitingConnections.inFrontOf(listener, served);
                 });
+    }
+
+    private int connectionsPerListener() {
+        ServerConfig.Addresses addresses = config.addresses();
+        return FileDescriptors.connectionsPerListener(
+                addresses.listenClient().size()
+                        + addresses.listenClientHttp().size()
+                        + addresses.listenMetrics().size());
     }
 
     private static void logTraffic(Listener client, String traffic) {

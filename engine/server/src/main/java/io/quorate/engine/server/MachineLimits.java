@@ -2,19 +2,13 @@ package io.quorate.engine.server;
 
 import static java.lang.System.Logger.Level.WARNING;
 
-import com.sun.management.UnixOperatingSystemMXBean;
-
 import io.quorate.api.listener.ConfigException;
+import io.quorate.api.listener.FileDescriptors;
 import io.quorate.api.text.LogFields;
-
-import java.lang.management.ManagementFactory;
 
 /** Limits of the process that a member cannot live with, or not well. */
 final class MachineLimits {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
-
-    /** Files that the member itself needs open (SE-53). */
-    private static final int RESERVED_FILES = 150;
 
     /** Larger requests are allowed, with a warning (SE-41). */
     private static final int RECOMMENDED_REQUEST_BYTES = 10 << 20;
@@ -38,22 +32,27 @@ final class MachineLimits {
                             "recommended-request-bytes",
                             RECOMMENDED_REQUEST_BYTES));
         }
-        if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean os) {
-            checkFiles(os.getMaxFileDescriptorCount());
-        }
+        checkFiles(FileDescriptors.limit());
     }
 
-    /**
-     * @param limit negative for none
-     */
-    static void checkFiles(long limit) {
-        if (limit >= 0 && limit <= RESERVED_FILES) {
+    private static void checkFiles(int limit) {
+        if (limit <= FileDescriptors.MIN_RESERVED) {
             throw new ConfigException(
                     "file descriptor limit of etcd process is too low; please set higher: it is "
                             + limit
                             + ", and has to be above "
-                            + RESERVED_FILES
+                            + FileDescriptors.MIN_RESERVED
                             + " (ulimit -n)");
+        }
+        if (limit < FileDescriptors.RECOMMENDED_LIMIT) {
+            LOG.log(
+                    WARNING,
+                    "file descriptor limit is low; raise it with ulimit -n or LimitNOFILE",
+                    LogFields.of(
+                            "limit",
+                            limit,
+                            "recommended-limit",
+                            FileDescriptors.RECOMMENDED_LIMIT));
         }
     }
 }
