@@ -22,6 +22,8 @@ final class CallHeaders {
     /** Clients choose header names, so this stops growing. */
     private static final int CACHED_KEYS = 512;
 
+    private static final int CACHED_NAME_LENGTH = 64;
+
     private static final ConcurrentHashMap<String, Metadata.Key<String>> KEYS =
             new ConcurrentHashMap<>();
 
@@ -60,7 +62,7 @@ final class CallHeaders {
         Metadata.Key<String> key = KEYS.get(name);
         if (key == null) {
             key = Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
-            if (KEYS.size() < CACHED_KEYS) {
+            if (KEYS.size() < CACHED_KEYS && name.length() <= CACHED_NAME_LENGTH) {
                 KEYS.put(name, key);
             }
         }

@@ -26,12 +26,18 @@ final class FloodGuard {
      * @throws ConnectionException ENHANCE_YOUR_CALM above the limit
      */
     void event() throws ConnectionException {
+        events(1);
+    }
+
+    /** Counts one event that costs as much as {@code weight} ordinary ones. */
+    void events(int weight) throws ConnectionException {
         long now = ticker.nanoTime();
         if (now - intervalStart >= intervalNanos) {
             intervalStart = now;
             count = 0;
         }
-        if (++count > max) {
+        count += weight;
+        if (count > max) {
             throw new ConnectionException(ErrorCode.ENHANCE_YOUR_CALM, "too many " + what);
         }
     }

@@ -384,7 +384,7 @@ public final class GrpcClientConnection extends Channel {
                     throw new ConnectionException(
                             ErrorCode.FLOW_CONTROL_ERROR, "initial window over 2^31-1");
                 }
-                outbound.initialWindow(value, openStreams());
+                outbound.initialWindow(value, this::openStreams);
             }
             case Frames.SETTING_MAX_FRAME_SIZE -> {
                 if (value < Frames.DEFAULT_MAX_FRAME || value > 0xff_ffff) {
@@ -394,8 +394,9 @@ public final class GrpcClientConnection extends Channel {
             }
             case Frames.SETTING_MAX_CONCURRENT_STREAMS ->
                     outbound.maxStreams(Integer.toUnsignedLong(value));
+            case Frames.SETTING_HEADER_TABLE_SIZE -> outbound.headerTableSize(value);
             default -> {
-                // Table size: we never use the server's table. Others: not for us, or unknown.
+                // Not for a client, or unknown.
             }
         }
     }

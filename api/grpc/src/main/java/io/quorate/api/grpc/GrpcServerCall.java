@@ -104,6 +104,11 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
         return out;
     }
 
+    @Override
+    public ReceivedHeaders requestHeaders() {
+        return headers;
+    }
+
     // ---- what the connection tells
 
     /** The stream is known to the connection: a streaming call starts. */
@@ -174,18 +179,20 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
         }
         Status status = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
         Metadata none = new Metadata();
-        connection
-                .outbound()
-                .endWith(
-                        out,
-                        CallHeaders.trailers(status, none, false),
-                        CallHeaders.trailers(status, none, true));
+        boolean reset =
+                connection
+                        .outbound()
+                        .endWith(
+                                out,
+                                CallHeaders.trailers(status, none, false),
+                                CallHeaders.trailers(status, none, true));
         synchronized (this) {
             cancelled = true;
             startable = true;
         }
         in.discard();
-        connection.closed(out.id);
+        // Otherwise the stream counts as open until its trailers have been sent.
+        if (reset) connection.closed(out.id);
         signal();
         connection.outbound().flushLater();
     }

@@ -31,10 +31,14 @@ public final class GrpcServerConnection {
     /** How many received bytes may lie between two WINDOW_UPDATEs, as a part of the window. */
     private static final int CREDIT_PART = 4;
 
-    /** What a stream costs beside its headers and data, roughly. */
+    /** The least that an open stream is charged, in bytes; a longer header list is charged. */
     private static final int STREAM_COST = 1024;
 
+    /** A new initial window visits every open stream; this many count as one control frame. */
+    private static final int STREAMS_PER_CONTROL_FRAME = 256;
+
     private static final int HEADER_TABLE_BYTES = 4096;
+    private static final int PRIORITY_BYTES = 5;
     private static final long KEEPALIVE_PING = 0x716b_6565_7061_6c76L;
     private static final long DRAIN_PING = 0x7164_7261_696e_696eL;
 
@@ -64,6 +68,8 @@ public final class GrpcServerConnection {
     private final FloodGuard controls;
     private final InboundBudget budget;
     private final AtomicLong held = new AtomicLong();
+    private final AtomicLong streamCosts = new AtomicLong();
+    private final RecentStreams recent = new RecentStreams();
     private final ConcurrentHashMap<Integer, ServerStream> calls = new ConcurrentHashMap<>();
     private final ConcurrentLinkedQueue<Runnable> deferred = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean sinkClosed = new AtomicBoolean();
@@ -169,7 +175,9 @@ public final class GrpcServerConnection {
     /**
      * Takes the next bytes from the client; any split will do.
      *
-     * @return false when there is nothing more to read: the connection was closed
+     * @return false when the connection has ended and further bytes are ignored. The last frames,
+     *     such as GOAWAY, may not have been written yet: {@link #disconnected} drops them, so keep
+     *     reading until the sink is closed, which happens within 5 s
      */
     public boolean receive(byte[] bytes, int offset, int length) {
         if (phase == Phase.CLOSED) {
@@ -212,7 +220,7 @@ public final class GrpcServerConnection {
             case Frames.DATA -> data(flags, stream, p, offset, length);
             case Frames.HEADERS -> headers(flags, stream, p, offset, length);
             case Frames.CONTINUATION -> continuation(flags, p, offset, length);
-            case Frames.PRIORITY -> priority(stream, length);
+            case Frames.PRIORITY -> priority(stream, p, offset, length);
             case Frames.RST_STREAM -> resetStream(stream, length);
             case Frames.SETTINGS -> settings(flags, stream, p, offset, length);
             case Frames.PUSH_PROMISE -> throw protocolError("PUSH_PROMISE from a client");
@@ -238,16 +246,21 @@ public final class GrpcServerConnection {
             }
         }
         boolean last = (flags & Frames.FLAG_END_STREAM) != 0;
+        boolean maySend = recent.state(stream) == RecentStreams.State.MAY_SEND;
+        if (last) recent.ended(stream);
         ServerStream call = calls.get(stream);
         if (call == null) {
             // The call was answered or reset already; the client may not know yet.
-            if (length == 0) {
-                controls.event();
-            }
+            if (length == 0 || !maySend) controls.event();
+            if (!maySend) outbound.control(Frames.resetStream(stream, ErrorCode.STREAM_CLOSED));
             return;
         }
         if (call.out().remoteClosed) {
             streamError(call, ErrorCode.STREAM_CLOSED);
+            return;
+        }
+        if (!call.requestHeaders().acceptContent(end - from, last)) {
+            streamError(call, ErrorCode.PROTOCOL_ERROR);
             return;
         }
         if (from == end && !last) {
@@ -289,12 +302,14 @@ public final class GrpcServerConnection {
             end -= length == 0 ? 1 : p[from] & 255;
             from++;
         }
-        if ((flags & Frames.FLAG_PRIORITY) != 0) {
-            from += 5;
+        boolean prioritized = (flags & Frames.FLAG_PRIORITY) != 0;
+        if (prioritized) {
+            from += PRIORITY_BYTES;
         }
         if (from > end) {
             throw protocolError("padding longer than the frame");
         }
+        if (prioritized) checkDependency(stream, p, from - PRIORITY_BYTES);
         boolean last = (flags & Frames.FLAG_END_STREAM) != 0;
         if ((flags & Frames.FLAG_END_HEADERS) != 0) {
             block(stream, last, p, from, end - from);
@@ -324,7 +339,7 @@ public final class GrpcServerConnection {
             throws ConnectionException {
         ReceivedHeaders headers = hpack.decode(p, offset, length);
         if (stream <= lastStream) {
-            trailers(stream, last);
+            trailers(stream, last, headers);
             return;
         }
         if (phase == Phase.CLOSING || phase == Phase.CLOSED) {
@@ -332,21 +347,36 @@ public final class GrpcServerConnection {
             return;
         }
         lastStream = stream;
-        request(stream, last, headers, length);
+        recent.opened(stream);
+        if (last) recent.ended(stream);
+        request(stream, last, headers);
     }
 
-    private void trailers(int stream, boolean last) throws ConnectionException {
+    private void trailers(int stream, boolean last, ReceivedHeaders trailers)
+            throws ConnectionException {
+        RecentStreams.State state = recent.state(stream);
+        if (last) recent.ended(stream);
         ServerStream call = calls.get(stream);
         if (call == null) {
-            controls.event();
-        } else if (!last || call.out().remoteClosed) {
+            switch (state) {
+                case MAY_SEND -> controls.event();
+                case SKIPPED -> throw protocolError("stream " + stream + " after " + lastStream);
+                case ENDED ->
+                        throw new ConnectionException(
+                                ErrorCode.STREAM_CLOSED, "HEADERS on closed stream " + stream);
+            }
+        } else if (call.out().remoteClosed) {
+            streamError(call, ErrorCode.STREAM_CLOSED);
+        } else if (!last
+                || trailers.malformedTrailers()
+                || !call.requestHeaders().acceptContent(0, true)) {
             streamError(call, ErrorCode.PROTOCOL_ERROR);
         } else {
             call.endOfRequest();
         }
     }
 
-    private void request(int stream, boolean last, ReceivedHeaders headers, int blockBytes)
+    private void request(int stream, boolean last, ReceivedHeaders headers)
             throws ConnectionException {
         if (headers.tooLarge()) {
             answer(
@@ -358,11 +388,11 @@ public final class GrpcServerConnection {
                                     "header list larger than "
                                             + settings.maxHeaderListBytes()
                                             + " bytes")));
-        } else if (headers.malformed()) {
+        } else if (headers.malformed() || !headers.acceptContent(0, last)) {
             resets.event();
             outbound.control(Frames.resetStream(stream, ErrorCode.PROTOCOL_ERROR));
         } else if (!headers.grpcContentType()) {
-            plain(stream, last, headers, blockBytes);
+            plain(stream, last, headers);
         } else if (!headers.method().equals("POST")) {
             answer(
                     stream,
@@ -374,12 +404,12 @@ public final class GrpcServerConnection {
                                             + shortened(headers.method())
                                             + '"')));
         } else {
-            call(stream, last, headers, blockBytes);
+            call(stream, last, headers);
         }
     }
 
     /** A request that is not gRPC. */
-    private void plain(int stream, boolean last, ReceivedHeaders headers, int blockBytes)
+    private void plain(int stream, boolean last, ReceivedHeaders headers)
             throws ConnectionException {
         HttpRequest request = headers.request(attributes);
         if (!http.serves(request)) {
@@ -394,13 +424,13 @@ public final class GrpcServerConnection {
                                             + '"')));
             return;
         }
-        if (isFull(blockBytes)) {
+        if (isFull(headers)) {
             refuse(stream);
             return;
         }
         plainSeen = true;
-        HttpStream call = new HttpStream(this, stream, request);
-        calls.put(stream, call);
+        HttpStream call = new HttpStream(this, stream, headers, request);
+        register(call);
         call.open(http);
         if (last) {
             call.endOfRequest();
@@ -408,10 +438,26 @@ public final class GrpcServerConnection {
     }
 
     /** Whether the client has as many calls here as it may have, or has sent too much for them. */
-    private boolean isFull(int blockBytes) {
+    private boolean isFull(ReceivedHeaders headers) {
         return calls.size() >= settings.maxConcurrentStreams()
-                || held.get() + STREAM_COST * (long) calls.size() + blockBytes
-                        > settings.inboundBufferBytes();
+                || held.get() + streamCosts.get() + cost(headers) > settings.inboundBufferBytes();
+    }
+
+    /** Uses the decoded size: a few bytes of HPACK can expand to a list of the maximum size. */
+    private static int cost(ReceivedHeaders headers) {
+        return Math.max(STREAM_COST, headers.listBytes());
+    }
+
+    private void register(ServerStream call) {
+        streamCosts.addAndGet(cost(call.requestHeaders()));
+        calls.put(call.out().id, call);
+    }
+
+    /** Returns the stream, or null if it was not open. */
+    private ServerStream unregister(int stream) {
+        ServerStream call = calls.remove(stream);
+        if (call != null) streamCosts.addAndGet(-cost(call.requestHeaders()));
+        return call;
     }
 
     private void refuse(int stream) throws ConnectionException {
@@ -419,9 +465,9 @@ public final class GrpcServerConnection {
         outbound.control(Frames.resetStream(stream, ErrorCode.REFUSED_STREAM));
     }
 
-    private void call(int stream, boolean last, ReceivedHeaders headers, int blockBytes)
+    private void call(int stream, boolean last, ReceivedHeaders headers)
             throws ConnectionException {
-        if (isFull(blockBytes)) {
+        if (isFull(headers)) {
             refuse(stream);
             return;
         }
@@ -463,7 +509,7 @@ public final class GrpcServerConnection {
                                         timeout.getAsLong(), TimeUnit.NANOSECONDS, server.ticker()),
                                 server.timer());
         GrpcServerCall<Q, S> call = new GrpcServerCall<>(this, stream, method, headers, context);
-        calls.put(stream, call);
+        register(call);
         if (timeout.isPresent()) {
             context.addListener(
                     c -> {
@@ -484,7 +530,8 @@ public final class GrpcServerConnection {
      * Answers a request that no handler will see. It goes out as a control frame: a client that
      * asks for thousands of these and reads none is a flood.
      */
-    private void answer(int stream, boolean last, byte[] block) throws ConnectionException {
+    private void answer(int stream, boolean last, byte[] fields) throws ConnectionException {
+        byte[] block = outbound.withTableSizeUpdate(fields);
         byte[] frame = new byte[Frames.HEADER_BYTES + block.length];
         int flags = Frames.FLAG_END_HEADERS | Frames.FLAG_END_STREAM;
         Frames.putHeader(frame, 0, block.length, Frames.HEADERS, flags, stream);
@@ -495,10 +542,20 @@ public final class GrpcServerConnection {
         }
     }
 
-    private void priority(int stream, int length) throws ConnectionException {
+    private void priority(int stream, byte[] p, int offset, int length) throws ConnectionException {
         controls.event();
-        if (stream == 0 || length != 5) {
+        if (stream == 0) throw protocolError("PRIORITY on stream 0");
+        if (length != PRIORITY_BYTES) {
             throw new ConnectionException(ErrorCode.FRAME_SIZE_ERROR, "malformed PRIORITY");
+        }
+        checkDependency(stream, p, offset);
+    }
+
+    /** Priorities are ignored, but a stream must not depend on itself (RFC 7540 §5.3.1). */
+    private static void checkDependency(int stream, byte[] p, int offset)
+            throws ConnectionException {
+        if ((Frames.getInt(p, offset) & 0x7fffffff) == stream) {
+            throw protocolError("stream " + stream + " depends on itself");
         }
     }
 
@@ -507,7 +564,8 @@ public final class GrpcServerConnection {
             throw new ConnectionException(ErrorCode.FRAME_SIZE_ERROR, "malformed RST_STREAM");
         }
         seenBefore(stream, "RST_STREAM");
-        ServerStream call = calls.remove(stream);
+        recent.ended(stream);
+        ServerStream call = unregister(stream);
         if (call == null) {
             controls.event();
             return;
@@ -551,7 +609,8 @@ public final class GrpcServerConnection {
                     throw new ConnectionException(
                             ErrorCode.FLOW_CONTROL_ERROR, "initial window over 2^31-1");
                 }
-                outbound.initialWindow(value, streams());
+                controls.events(1 + calls.size() / STREAMS_PER_CONTROL_FRAME);
+                outbound.initialWindow(value, this::streams);
             }
             case Frames.SETTING_MAX_FRAME_SIZE -> {
                 if (value < Frames.DEFAULT_MAX_FRAME || value > 0xff_ffff) {
@@ -564,8 +623,9 @@ public final class GrpcServerConnection {
                     throw protocolError("SETTINGS_ENABLE_PUSH " + value);
                 }
             }
+            case Frames.SETTING_HEADER_TABLE_SIZE -> outbound.headerTableSize(value);
             default -> {
-                // Table size: we never use the client's table. Others: not for us, or unknown.
+                // Not for a server, or unknown.
             }
         }
     }
@@ -578,7 +638,8 @@ public final class GrpcServerConnection {
 
     private void ping(int flags, int stream, byte[] p, int offset, int length)
             throws ConnectionException {
-        if (stream != 0 || length != 8) {
+        if (stream != 0) throw protocolError("PING on a stream");
+        if (length != 8) {
             throw new ConnectionException(ErrorCode.FRAME_SIZE_ERROR, "malformed PING");
         }
         long payload =
@@ -601,7 +662,8 @@ public final class GrpcServerConnection {
 
     /** The client goes away; the calls it still waits for are finished. */
     private void goAway(int stream, int length) throws ConnectionException {
-        if (stream != 0 || length < 8) {
+        if (stream != 0) throw protocolError("GOAWAY on a stream");
+        if (length < 8) {
             throw new ConnectionException(ErrorCode.FRAME_SIZE_ERROR, "malformed GOAWAY");
         }
         controls.event();
@@ -641,8 +703,11 @@ public final class GrpcServerConnection {
     /** We reset the stream through the client's fault; made often, that is an attack too. */
     private void streamError(ServerStream call, ErrorCode code) throws ConnectionException {
         resets.event();
-        calls.remove(call.out().id);
-        outbound.abort(call.out(), code);
+        unregister(call.out().id);
+        if (!outbound.abort(call.out(), code)) {
+            // The response ended concurrently.
+            outbound.control(Frames.resetStream(call.out().id, code));
+        }
         call.cancel();
         closeIfDone();
     }
@@ -681,7 +746,11 @@ public final class GrpcServerConnection {
                 requested,
                 held,
                 budget,
-                increment -> outbound.urgent(Frames.windowUpdate(stream, increment)));
+                increment -> {
+                    // Any thread may free credit, and the client may send nothing until it arrives.
+                    outbound.urgent(Frames.windowUpdate(stream, increment));
+                    outbound.flushLater();
+                });
     }
 
     /** Counts request bytes that a call keeps, or lets go. */
@@ -718,7 +787,7 @@ public final class GrpcServerConnection {
 
     /** The stream has ended. Called with the lock of the outbound held. */
     void closed(int stream) {
-        calls.remove(stream);
+        unregister(stream);
         if (phase == Phase.CLOSING && calls.isEmpty()) {
             server.executor().execute(this::closeIfDone);
         }
@@ -761,7 +830,7 @@ public final class GrpcServerConnection {
 
     private void cancelCalls() {
         for (Integer stream : calls.keySet()) {
-            ServerStream call = calls.remove(stream);
+            ServerStream call = unregister(stream);
             if (call != null) {
                 call.cancel();
             }

@@ -82,6 +82,7 @@ final class HpackDecoder {
             headers.markTooLarge();
         } else {
             headers.add(name, value);
+            headers.listBytes((int) (listBytes + size));
         }
         return size;
     }

@@ -19,6 +19,7 @@ final class HttpStream implements ServerStream, HttpReply, OutboundStream.Events
     private static final byte[] NOTHING = {};
 
     private final GrpcServerConnection connection;
+    private final ReceivedHeaders headers;
     private final HttpRequest request;
     private final OutboundStream out;
 
@@ -41,8 +42,9 @@ final class HttpStream implements ServerStream, HttpReply, OutboundStream.Events
     private boolean over;
     private boolean cancelled;
 
-    HttpStream(GrpcServerConnection connection, int id, HttpRequest request) {
+    HttpStream(GrpcServerConnection connection, int id, ReceivedHeaders headers, HttpRequest request) {
         this.connection = connection;
+        this.headers = headers;
         this.request = request;
         this.out = connection.outbound().open(id, this);
         this.windowLeft = connection.settings().streamWindowBytes();
@@ -64,6 +66,11 @@ final class HttpStream implements ServerStream, HttpReply, OutboundStream.Events
     @Override
     public OutboundStream out() {
         return out;
+    }
+
+    @Override
+    public ReceivedHeaders requestHeaders() {
+        return headers;
     }
 
     // ---- the request

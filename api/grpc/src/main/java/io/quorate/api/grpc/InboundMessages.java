@@ -30,7 +30,6 @@ final class InboundMessages {
     record Message(byte[] bytes, boolean compressed) {}
 
     private static final int PREFIX_BYTES = 5;
-    private static final int FIRST_BODY_BYTES = 32 << 10;
     private static final Runnable NOTHING = () -> {};
 
     private final int window;
@@ -93,6 +92,19 @@ final class InboundMessages {
      * @throws ConnectionException FLOW_CONTROL_ERROR when the client ignores the window
      */
     Optional<Status> data(byte[] bytes, int offset, int length, int flowBytes)
+            throws ConnectionException {
+        // A large message must return its reservation before the next message begins.
+        int rest = restOfLargeMessage();
+        if (rest == 0 || rest >= length) return accept(bytes, offset, length, flowBytes);
+        accept(bytes, offset, rest, rest);
+        return accept(bytes, offset + rest, length - rest, flowBytes - rest);
+    }
+
+    private synchronized int restOfLargeMessage() {
+        return large ? bodyLength - bodyBytes : 0;
+    }
+
+    private Optional<Status> accept(byte[] bytes, int offset, int length, int flowBytes)
             throws ConnectionException {
         Optional<Status> failure;
         Runnable budgetNews;
@@ -165,8 +177,8 @@ final class InboundMessages {
         bodyLength = length;
         bodyBytes = 0;
         // The announced length is not trusted: memory follows the bytes that really come.
-        body = new byte[Math.min(length, Math.max(available, FIRST_BODY_BYTES))];
-        large = PREFIX_BYTES + length > window / 2;
+        body = new byte[Math.min(length, 2 * available)];
+        large = length > window / 2 - PREFIX_BYTES;
         if (large) {
             reservation = length;
             granted = budget.reserve(this, length);

@@ -7,6 +7,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 
 /**
  * The sending half of a connection: flow-control windows, the queues of its streams, and one write
@@ -37,6 +38,10 @@ final class Outbound {
     static final int BUFFER_BYTES = 128 << 10;
     static final int CONTROL_BYTES = 1 << 20;
     private static final int SMALL_BUFFER = 8 << 10;
+    private static final int DEFAULT_HEADER_TABLE = 4096;
+
+    /** A dynamic table size update to zero (RFC 7541 §6.3). */
+    private static final byte TABLE_SIZE_ZERO = 0x20;
 
     /**
      * Writes a caller's thread does for others before it hands the writing to a thread of its own.
@@ -67,7 +72,7 @@ final class Outbound {
     private int maxFrame = Frames.DEFAULT_MAX_FRAME;
     private final ArrayDeque<OutboundStream> ready = new ArrayDeque<>();
 
-    /** Ready but for the connection's window. */
+    /** Ready but for the connection's window; served first, in order, when the window opens. */
     private final ArrayDeque<OutboundStream> starved = new ArrayDeque<>();
 
     /** Client side: streams the server's SETTINGS_MAX_CONCURRENT_STREAMS keeps waiting. */
@@ -81,6 +86,7 @@ final class Outbound {
     private long pending;
     private boolean overloaded;
     private boolean streamFramesSent;
+    private volatile boolean headerTableReduced;
 
     /**
      * @param streamLimit bytes waiting in one stream above which senders block
@@ -261,7 +267,7 @@ final class Outbound {
             if (message != null && !awaitRoom(stream)) {
                 return false;
             }
-            if (stream.ended || dead) {
+            if (stream.ended || dead || stream.trailers != null) {
                 return false;
             }
             if (headers != null) {
@@ -292,6 +298,7 @@ final class Outbound {
      *
      * @param trailersOnly for a stream that has not been answered, includes the response headers
      * @param trailers for one that has
+     * @return true when the stream was reset, so that {@code finished} will not be called
      */
     boolean endWith(OutboundStream stream, byte[] trailersOnly, byte[] trailers) {
         lock.lock();
@@ -300,9 +307,11 @@ final class Outbound {
                 return abort(stream, ErrorCode.CANCEL);
             }
             boolean headersSent = stream.answered && stream.headers == null;
-            if (stream.ended || stream.trailers != null) {
+            if (stream.ended || stream.trailers != null && stream.pending == 0) {
                 return false;
             }
+            // Trailers do not wait for the connection's window.
+            if (stream.queued && starved.remove(stream)) stream.queued = false;
             released(stream.pending);
             stream.pending = 0;
             stream.messages.clear();
@@ -312,7 +321,7 @@ final class Outbound {
             signalRoom(stream);
             enqueue(stream);
             pump();
-            return true;
+            return false;
         } finally {
             lock.unlock();
         }
@@ -481,8 +490,6 @@ final class Outbound {
                 throw new ConnectionException(
                         ErrorCode.FLOW_CONTROL_ERROR, "connection window over 2^31-1");
             }
-            ready.addAll(starved);
-            starved.clear();
             pump();
         } finally {
             lock.unlock();
@@ -507,13 +514,18 @@ final class Outbound {
         }
     }
 
-    /** The peer's SETTINGS_INITIAL_WINDOW_SIZE changes the windows of open streams too. */
-    void initialWindow(int size, Collection<OutboundStream> open) throws ConnectionException {
+    /**
+     * The peer's SETTINGS_INITIAL_WINDOW_SIZE changes the windows of open streams too.
+     *
+     * @param open called under the lock, so that a stream opened concurrently is not missed
+     */
+    void initialWindow(int size, Supplier<Collection<OutboundStream>> open)
+            throws ConnectionException {
         lock.lock();
         try {
             long change = (long) size - initialWindow;
             initialWindow = size;
-            for (OutboundStream stream : open) {
+            for (OutboundStream stream : open.get()) {
                 stream.window += change;
                 if (stream.window > Integer.MAX_VALUE) {
                     throw new ConnectionException(
@@ -525,6 +537,23 @@ final class Outbound {
         } finally {
             lock.unlock();
         }
+    }
+
+    /**
+     * Applies the peer's SETTINGS_HEADER_TABLE_SIZE. The dynamic table is never used, but a peer
+     * that reduces it expects a dynamic table size update (RFC 9113 §4.3.1).
+     */
+    void headerTableSize(int unsignedBytes) {
+        if (unsignedBytes >= 0 && unsignedBytes < DEFAULT_HEADER_TABLE) headerTableReduced = true;
+    }
+
+    /** Returns the header block, preceded by a dynamic table size update if the peer needs one. */
+    byte[] withTableSizeUpdate(byte[] block) {
+        if (!headerTableReduced) return block;
+        byte[] updated = new byte[1 + block.length];
+        updated[0] = TABLE_SIZE_ZERO;
+        System.arraycopy(block, 0, updated, 1, block.length);
+        return updated;
     }
 
     void maxFrame(int size) {
@@ -686,8 +715,9 @@ final class Outbound {
 
     /** Moves frames from the streams into the buffer, a DATA frame for each stream in turn. */
     private void pump() {
-        while (length < BUFFER_BYTES && !ready.isEmpty()) {
-            OutboundStream stream = ready.poll();
+        while (length < BUFFER_BYTES) {
+            OutboundStream stream = window > 0 && !starved.isEmpty() ? starved.poll() : ready.poll();
+            if (stream == null) return;
             if (stream.ended) {
                 stream.queued = false;
                 continue;
@@ -792,7 +822,8 @@ final class Outbound {
         put(reset, 0, reset.length);
     }
 
-    private void putHeaderBlock(int stream, byte[] block, boolean endStream) {
+    private void putHeaderBlock(int stream, byte[] fields, boolean endStream) {
+        byte[] block = withTableSizeUpdate(fields);
         streamFramesSent = true;
         int at = 0;
         int type = Frames.HEADERS;

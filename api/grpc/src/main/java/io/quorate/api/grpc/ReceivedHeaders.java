@@ -7,9 +7,12 @@ import java.util.List;
 
 /**
  * A decoded header list, of a request, a response or trailers: pseudo headers apart, the rest in
- * order. Born empty, filled by {@link HpackDecoder}, then read only.
+ * order. Born empty, filled by {@link HpackDecoder}, then read only, except that the reader thread
+ * counts the content against {@code content-length}.
  */
 final class ReceivedHeaders {
+    private static final int LENGTH_DIGITS_MAX = 18;
+
     private String method = "";
     private String scheme = "";
     private String path = "";
@@ -19,6 +22,11 @@ final class ReceivedHeaders {
     private boolean regularSeen;
     private boolean malformed;
     private boolean tooLarge;
+    private boolean pseudoSeen;
+    private int listBytes;
+
+    /** Bytes that {@code content-length} announces and that have not arrived; -1 without it. */
+    private long contentLeft = -1;
 
     /** Takes one field, and notes when it breaks RFC 9113 §8.2 or §8.3. */
     void add(String name, String value) {
@@ -29,13 +37,50 @@ final class ReceivedHeaders {
         } else {
             regularSeen = true;
             malformed |= !validName(name) || connectionSpecific(name, value) || !validValue(value);
+            if (name.equals("content-length")) contentLength(value);
             fields.add(name);
             fields.add(value);
         }
     }
 
+    private void contentLength(String value) {
+        if (value.isEmpty()
+                || value.length() > LENGTH_DIGITS_MAX
+                || !value.chars().allMatch(c -> c >= '0' && c <= '9')) {
+            malformed = true;
+            return;
+        }
+        long length = Long.parseLong(value);
+        malformed |= contentLeft >= 0 && contentLeft != length;
+        contentLeft = length;
+    }
+
+    /**
+     * Counts received content.
+     *
+     * @param last whether the content ends with these bytes
+     * @return false if that contradicts {@code content-length} (RFC 9113 §8.1.1)
+     */
+    boolean acceptContent(int bytes, boolean last) {
+        if (contentLeft < 0) return true;
+        if (last ? bytes != contentLeft : bytes > contentLeft) return false;
+        contentLeft -= bytes;
+        return true;
+    }
+
+    /** The decoded size as SETTINGS_MAX_HEADER_LIST_SIZE counts it. */
+    int listBytes() {
+        return listBytes;
+    }
+
+    void listBytes(int bytes) {
+        listBytes = bytes;
+    }
+
     private void addPseudo(String name, String value) {
+        pseudoSeen = true;
         malformed |= regularSeen || value.isEmpty() && !name.equals(":authority");
+        malformed |= !validPseudoValue(value);
         switch (name) {
             case ":method" -> method = once(method, value);
             case ":scheme" -> scheme = once(scheme, value);
@@ -57,6 +102,15 @@ final class ReceivedHeaders {
             if (c <= ' ' || c >= 0x7f || c >= 'A' && c <= 'Z' || c == ':') {
                 return false;
             }
+        }
+        return true;
+    }
+
+    /** These values may end up in an HTTP/1.1 request line, where white space is a delimiter. */
+    private static boolean validPseudoValue(String value) {
+        for (int i = 0; i < value.length(); i++) {
+            char c = value.charAt(i);
+            if (c <= ' ' || c == 0x7f) return false;
         }
         return true;
     }
@@ -96,6 +150,11 @@ final class ReceivedHeaders {
                 || path.isEmpty()
                 || scheme.isEmpty()
                 || !status.isEmpty();
+    }
+
+    /** True when these fields are not valid as the trailers of a request (RFC 9113 §8.1). */
+    boolean malformedTrailers() {
+        return malformed || pseudoSeen;
     }
 
     /** True when this is neither the head of a response nor trailers. */

@@ -6,6 +6,8 @@ import io.grpc.Status;
 interface ServerStream {
     OutboundStream out();
 
+    ReceivedHeaders requestHeaders();
+
     /**
      * Payload of a DATA frame.
      *

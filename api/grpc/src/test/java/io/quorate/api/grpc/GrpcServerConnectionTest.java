@@ -742,6 +742,51 @@ final class GrpcServerConnectionTest {
                 error(c -> c.frame(Frames.HEADERS, 4, 1, new byte[] {(byte) 0xff, 1, 1})));
     }
 
+    @Test
+    void framesInFlightWhenTheServerClosedTheStreamAreIgnored() {
+        TestClient client = connected();
+        client.headers(1, "/t.T/Nope").send();
+        client.frames();
+        client.data(1, new byte[3], false);
+        assertTrue(client.frame(Frames.HEADERS, 5, 1, new byte[0]).send());
+        assertEquals(List.of(), client.frames());
+        client.data(1, new byte[3], false).send();
+        var reset = client.only(client.frames(), Frames.RST_STREAM);
+        assertEquals(ErrorCode.STREAM_CLOSED, reset.errorCode());
+    }
+
+    @Test
+    void framesOfStreamsTooOldToRememberAreIgnored() {
+        TestClient client = connected();
+        for (int stream = 1; stream < 600; stream += 2) client.headers(stream, "/t.T/Nope");
+        client.send();
+        client.frames();
+        for (int stream = 1; stream < 600; stream += 2) client.data(stream, new byte[1], true);
+        assertTrue(client.send());
+        assertEquals(List.of(), client.frames());
+    }
+
+    @Test
+    void pathWithWhiteSpaceIsMalformed() {
+        for (String path : List.of("/a b", "/a\r\nb", "/a\0")) {
+            TestClient client = connected();
+            client.headers(1, path).send();
+            var reset = client.only(client.frames(), Frames.RST_STREAM);
+            assertEquals(ErrorCode.PROTOCOL_ERROR, reset.errorCode());
+        }
+    }
+
+    @Test
+    void reducedHeaderTableIsConfirmedInTheNextHeaderBlock() {
+        for (String path : List.of(TestService.ECHO, "/t.T/Nope")) {
+            TestClient client = connected();
+            client.bytes(Frames.settings(Frames.SETTING_HEADER_TABLE_SIZE, 0));
+            client.headers(1, path).data(1, TestClient.message(new byte[1]), true).send();
+            var blocks = client.frames().stream().filter(f -> f.type() == Frames.HEADERS).toList();
+            assertEquals(0x20, blocks.getFirst().payload()[0]);
+        }
+    }
+
     private ErrorCode error(java.util.function.Consumer<TestClient> what) {
         TestClient client = connected();
         what.accept(client);
