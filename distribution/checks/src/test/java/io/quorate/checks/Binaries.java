@@ -91,6 +91,16 @@ final class Binaries {
                 "chromium.sh");
     }
 
+    /** The HTTP/2 conformance suite. */
+    static Path h2spec() {
+        return reference(
+                "h2spec",
+                "h2spec",
+                "H2SPEC",
+                CACHE.resolve("h2spec-2.2.1").resolve("h2spec"),
+                "h2spec.sh");
+    }
+
     /** Prometheus' own judge of pages of metrics. */
     static Path promtool() {
         return reference(

@@ -64,10 +64,10 @@ final class UnaryCall<Q, A> extends ServerCall<Q, A> implements JsonCall {
             JsonValues values = body.values();
             message = values.next() ? endpoint.request(values) : endpoint.emptyRequest();
         } catch (JsonException e) {
-            Replies.refuse(reply, Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
+            cancel(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
             return;
         } catch (StatusException e) {
-            Replies.refuse(reply, e.getStatus());
+            cancel(e.getStatus());
             return;
         }
         executor.execute(context.wrap(() -> serve(message)));

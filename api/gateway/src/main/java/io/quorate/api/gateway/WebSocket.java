@@ -35,6 +35,9 @@ final class WebSocket implements HttpCall, FrameReader.Events {
 
     private boolean callEnded;
 
+    /** Set by an invalid frame; later bytes are ignored (RFC 6455 §7.1.7). */
+    private boolean failed;
+
     /** Guarded by this, as is what is sent. */
     private boolean closed;
 
@@ -54,9 +57,11 @@ final class WebSocket implements HttpCall, FrameReader.Events {
 
     @Override
     public void body(byte[] bytes, int offset, int length) {
+        if (failed) return;
         try {
             frames.read(bytes, offset, length);
         } catch (FrameReader.BadFrame e) {
+            failed = true;
             call.gone();
             close(PROTOCOL_ERROR, e.getMessage());
         }

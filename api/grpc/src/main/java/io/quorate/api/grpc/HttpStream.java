@@ -42,7 +42,8 @@ final class HttpStream implements ServerStream, HttpReply, OutboundStream.Events
     private boolean over;
     private boolean cancelled;
 
-    HttpStream(GrpcServerConnection connection, int id, ReceivedHeaders headers, HttpRequest request) {
+    HttpStream(
+            GrpcServerConnection connection, int id, ReceivedHeaders headers, HttpRequest request) {
         this.connection = connection;
         this.headers = headers;
         this.request = request;

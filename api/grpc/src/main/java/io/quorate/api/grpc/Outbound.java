@@ -716,7 +716,8 @@ final class Outbound {
     /** Moves frames from the streams into the buffer, a DATA frame for each stream in turn. */
     private void pump() {
         while (length < BUFFER_BYTES) {
-            OutboundStream stream = window > 0 && !starved.isEmpty() ? starved.poll() : ready.poll();
+            OutboundStream stream =
+                    window > 0 && !starved.isEmpty() ? starved.poll() : ready.poll();
             if (stream == null) return;
             if (stream.ended) {
                 stream.queued = false;

@@ -105,7 +105,11 @@ final class FlowControlTest {
         int refused = 0;
         for (int stream = 1; stream < 600; stream += 2) {
             client.headers(stream, TestService.STREAM, "x", value).send();
-            refused += (int) client.frames().stream().filter(f -> f.type() == Frames.RST_STREAM).count();
+            refused +=
+                    (int)
+                            client.frames().stream()
+                                    .filter(f -> f.type() == Frames.RST_STREAM)
+                                    .count();
         }
         assertTrue(client.connection.openCalls() * 16_000L <= SETTINGS.inboundBufferBytes());
         assertEquals(300, refused + client.connection.openCalls());

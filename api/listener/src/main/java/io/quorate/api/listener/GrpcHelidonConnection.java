@@ -38,9 +38,10 @@ final class GrpcHelidonConnection implements ServerConnection {
         core = connection;
         HttpInput input = new HttpInput(context.serverSocket(), context.dataReader());
         try {
-            boolean open = true;
-            while (open && input.read()) {
-                open = connection.receive(input.bytes(), input.from(), input.available());
+            // Reads on after the connection has ended: returning would close the socket before the
+            // last frames, such as GOAWAY, are written. The sink is closed after them.
+            while (input.read()) {
+                connection.receive(input.bytes(), input.from(), input.available());
                 input.take(input.available());
                 connection.readPaused();
             }

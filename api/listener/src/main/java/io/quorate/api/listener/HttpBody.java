@@ -71,7 +71,7 @@ final class HttpBody {
         inChunk = true;
         String line = line();
         int extension = line.indexOf(';');
-        String digits = (extension < 0 ? line : line.substring(0, extension)).strip();
+        String digits = (extension < 0 ? line : line.substring(0, extension)).stripTrailing();
         if (digits.isEmpty()
                 || digits.length() > LENGTH_DIGITS_MAX
                 || digits.chars().anyMatch(c -> Character.digit(c, 16) < 0)) {
@@ -107,6 +107,8 @@ final class HttpBody {
                                     input.from(),
                                     length,
                                     StandardCharsets.ISO_8859_1);
+                    // A proxy might take a bare CR or LF for the end of the line (RFC 9112 §2.2).
+                    if (line.chars().anyMatch(c -> c < ' ' && c != '\t')) throw new BadRequest(400);
                     input.take(length + 2);
                     return line;
                 }

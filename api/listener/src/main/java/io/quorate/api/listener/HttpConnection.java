@@ -81,6 +81,8 @@ final class HttpConnection implements ServerConnection {
             // The client has gone, or the connection was closed under it.
         } finally {
             sink.readingEnded();
+            // A pending timeout would keep the connection's buffers for minutes.
+            heads.came(context);
             if (exchange != null && !exchange.reply().isComplete()) {
                 exchange.call().gone();
             }

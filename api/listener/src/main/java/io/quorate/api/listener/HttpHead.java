@@ -96,6 +96,8 @@ record HttpHead(HttpRequest request, boolean old, long bodyBytes, boolean last) 
             if (hosts != 1 && !(old && hosts == 0)) {
                 throw new BadRequest(400);
             }
+            // HTTP/1.0 has no transfer codings (RFC 9112 §6.1).
+            if (old && !encoding.isEmpty()) throw new BadRequest(400);
             HttpRequest request = new HttpRequest(method, target, fields, attributes);
             boolean last = old ? !lists(connection, "keep-alive") : lists(connection, "close");
             return new HttpHead(request, old, bodyBytes(), last);
@@ -169,12 +171,15 @@ record HttpHead(HttpRequest request, boolean old, long bodyBytes, boolean last) 
         private void note(String name, String value) throws BadRequest {
             switch (name) {
                 case "content-length" -> {
-                    if (!length.isEmpty() && !length.equals(value)) {
+                    if (value.isEmpty() || !length.isEmpty() && !length.equals(value)) {
                         throw new BadRequest(400);
                     }
                     length = value;
                 }
-                case "transfer-encoding" -> encoding += value;
+                case "transfer-encoding" -> {
+                    if (value.isEmpty() || !encoding.isEmpty()) throw new BadRequest(501);
+                    encoding = value;
+                }
                 case "connection" -> connection += "," + value;
                 case "host" -> hosts++;
                 default -> {

@@ -1,6 +1,8 @@
 package io.quorate.api.listener;
 
 import io.helidon.common.buffers.BufferData;
+import io.helidon.common.socket.HelidonSocket;
+import io.helidon.webserver.CloseConnectionException;
 import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.http1.Http1Config;
 import io.helidon.webserver.http1.Http1ConnectionSelector;
@@ -49,6 +51,10 @@ final class HttpSelector implements ServerConnectionSelector {
 
     @Override
     public ServerConnection connection(ConnectionContext context) {
+        HelidonSocket socket = context.serverSocket();
+        if (socket.protocolNegotiated() && socket.protocol().equals("h2")) {
+            throw new CloseConnectionException("invalid HTTP/2 preface (RFC 9113 §3.4)");
+        }
         return new HttpConnection(context, calls, pages, heads);
     }
 }

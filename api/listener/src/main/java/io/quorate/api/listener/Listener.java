@@ -127,7 +127,7 @@ public final class Listener implements AutoCloseable {
         if (calls.isPresent()) {
             config.addConnectionSelector(new HttpSelector(calls.get(), heads));
         } else {
-            config.protocolsDiscoverServices(false);
+            config.protocolsDiscoverServices(false).addConnectionSelector(new RejectingSelector());
         }
         more.accept(config);
         try {

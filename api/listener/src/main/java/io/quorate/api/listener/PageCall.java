@@ -59,8 +59,10 @@ final class PageCall extends ForwardingContext implements HttpCall {
             text.append('?').append(request.query());
         }
         text.append(" HTTP/1.1\r\n");
-        request.headers(
-                (name, value) -> text.append(name).append(": ").append(value).append("\r\n"));
+        request.headers((name, value) -> {
+            // With Expect, Helidon may respond without the body and parse it as the next request.
+            if (!name.equals("expect")) text.append(name).append(": ").append(value).append("\r\n");
+        });
         if (chunked) {
             text.append("Transfer-Encoding: chunked\r\n");
         }

@@ -6,7 +6,9 @@ import io.helidon.webserver.ConnectionContext;
 
 import java.io.EOFException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * One request of a connection, as a connection that brings nothing else: so Helidon serves it and
@@ -35,9 +37,16 @@ final class PageRequest extends ForwardingContext {
         this.input = input;
         this.head = head;
         byte[] asSent = Arrays.copyOfRange(input.bytes(), input.from(), headEnd);
-        this.headBytes = head.old() || head.isAsking() ? renewed(asSent) : asSent;
+        this.headBytes = head.old() || hasExpect(head) ? renewed(asSent) : asSent;
         input.take(headEnd - input.from());
         this.body = new HttpBody(input, head.bodyBytes());
+    }
+
+    /** Considers every field of that name, as Helidon does. */
+    private static boolean hasExpect(HttpHead head) {
+        List<String> names = new ArrayList<>();
+        head.request().headers((name, value) -> names.add(name));
+        return names.contains("expect");
     }
 
     /**

@@ -96,7 +96,6 @@ final class SecureSelector implements ServerConnectionSelector {
      * @throws CloseConnectionException when nothing does, or the client goes before that is known
      */
     ServerConnectionSelector choose(DataReader reader) {
-        if (inside.size() == 1) return inside.getFirst();
         List<ServerConnectionSelector> candidates = new ArrayList<>(inside);
         try {
             reader.ensureAvailable();

@@ -310,6 +310,11 @@ final class HttpConnectionTest {
                 "400 Bad Request|POST /call HTTP/1.1~Host: x~Content-Length: +1",
                 "400 Bad Request|POST /call HTTP/1.1~Host: x~Content-Length: 1~Transfer-Encoding: chunked",
                 "400 Bad Request|POST /call HTTP/1.1~Host: x~Transfer-Encoding: chunked~~x",
+                "400 Bad Request|POST /call HTTP/1.1~Host: x~Content-Length:",
+                "400 Bad Request|POST /call HTTP/1.0~Transfer-Encoding: chunked",
+                "400 Bad Request|POST /call HTTP/1.1~Host: x~Transfer-Encoding: chunked~~ 0",
+                "400 Bad Request|POST /call HTTP/1.1~Host: x~Transfer-Encoding: chunked~~0;a\fb",
+                "501 Not Implemented|POST /call HTTP/1.1~Host: x~Transfer-Encoding: chun~Transfer-Encoding: ked",
                 "501 Not Implemented|POST /call HTTP/1.1~Host: x~Transfer-Encoding: gzip, chunked",
                 "505 HTTP Version Not Supported|GET /page HTTP/1.2~Host: x",
             })

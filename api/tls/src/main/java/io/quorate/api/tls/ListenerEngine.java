@@ -4,6 +4,7 @@ import static java.lang.System.Logger.Level.WARNING;
 
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,9 @@ import javax.net.ssl.StandardConstants;
  * handshake that fails (TL-20), and ends the one that takes too long (TL-18): it interrupts the
  * thread that waits for the other side, which closes the channel that it waits at.
  *
+ * <p>After the handshake it rejects renegotiation, as Go's server does (and RFC 9113 §9.2.1
+ * requires), and hides TLS 1.3 key updates from a write in progress.
+ *
  * <p>Used by the thread of its connection; the deadline comes from another.
  */
 final class ListenerEngine extends SSLEngine {
@@ -40,6 +44,7 @@ final class ListenerEngine extends SSLEngine {
     private final String rejected;
     private final Duration patience;
     private final AskedName asked = new AskedName();
+    private volatile boolean established;
     // Guarded by this.
     private boolean over;
     private Future<?> deadline;
@@ -72,7 +77,13 @@ final class ListenerEngine extends SSLEngine {
     public SSLEngineResult unwrap(ByteBuffer from, ByteBuffer[] to, int offset, int length)
             throws SSLException {
         try {
-            return noting(engine.unwrap(from, to, offset, length));
+            SSLEngineResult result = engine.unwrap(from, to, offset, length);
+            // Key updates need no task; a new ClientHello does.
+            if (established && result.getHandshakeStatus() == HandshakeStatus.NEED_TASK) {
+                engine.closeOutbound();
+                throw new SSLException("renegotiation is not supported");
+            }
+            return noting(result);
         } catch (SSLException e) {
             throw failed(e);
         }
@@ -82,10 +93,26 @@ final class ListenerEngine extends SSLEngine {
     public SSLEngineResult wrap(ByteBuffer[] from, int offset, int length, ByteBuffer to)
             throws SSLException {
         try {
-            return noting(engine.wrap(from, offset, length, to));
+            SSLEngineResult result = noting(engine.wrap(from, offset, length, to));
+            if (established
+                    && result.getHandshakeStatus() == HandshakeStatus.NEED_WRAP
+                    && hasRemaining(from, offset, length)) {
+                // A key update is due (RFC 8446 §4.6.3). Helidon 4.5.0 would discard the remaining
+                // bytes to send it; the next wrap of those bytes sends it just as well.
+                return new SSLEngineResult(
+                        result.getStatus(),
+                        HandshakeStatus.NOT_HANDSHAKING,
+                        result.bytesConsumed(),
+                        result.bytesProduced());
+            }
+            return result;
         } catch (SSLException e) {
             throw failed(e);
         }
+    }
+
+    private static boolean hasRemaining(ByteBuffer[] buffers, int offset, int length) {
+        return Arrays.stream(buffers, offset, offset + length).anyMatch(ByteBuffer::hasRemaining);
     }
 
     @Override
@@ -98,7 +125,10 @@ final class ListenerEngine extends SSLEngine {
     }
 
     private SSLEngineResult noting(SSLEngineResult result) {
-        if (result.getHandshakeStatus() == HandshakeStatus.FINISHED) ended();
+        if (result.getHandshakeStatus() == HandshakeStatus.FINISHED) {
+            established = true;
+            ended();
+        }
         return result;
     }
 
