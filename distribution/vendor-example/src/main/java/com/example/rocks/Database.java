@@ -160,7 +160,8 @@ final class Database implements AutoCloseable {
             return new StorageException.NoSpace(message + "; free space", e);
         }
         if (message.contains("No such file") || message.contains("does not exist")) {
-            return new StorageException.Corruption(message, e);
+            return new StorageException.Corruption(
+                    message + "; restore the member from its peers or a backup", e);
         }
         return new StorageException.Fatal(message + "; check the disk, restart this member", e);
     }

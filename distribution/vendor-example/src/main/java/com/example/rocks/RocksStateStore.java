@@ -55,14 +55,13 @@ final class RocksStateStore implements StateStore {
         this.cacheBytes = cacheBytes;
         this.memtableBytes = memtableBytes;
         this.directoryLock = directoryLock;
+        if (Stamp.find(env.io(), env.directory()).isEmpty()) create();
         new Stamp(RocksStorageProvider.NAME, StorageProvider.Part.STATE, 1)
                 .checkOrWrite(env.io(), env.directory());
         DirectoryLock.recover(env.io(), env.directory());
         Pointer found = pointer();
         databases = found.database;
         deleteLeftovers();
-        boolean created = databases == 0;
-        if (created) databases = 1;
         database = database(databases);
         meta = Meta.decode(database.get(Meta.KEY));
         durable = meta.applied();
@@ -74,7 +73,18 @@ final class RocksStateStore implements StateStore {
                             + " peers or a backup",
                     null);
         }
-        if (created) point(database, durable);
+    }
+
+    /**
+     * Writes the pointer of a new directory. It precedes the stamp and the first database, so where
+     * either exists, a missing pointer is corruption.
+     */
+    private void create() throws IOException {
+        for (Path entry : env.io().list(env.directory())) {
+            String name = entry.getFileName().toString();
+            if (name.equals(POINTER) || name.startsWith("db-")) return;
+        }
+        write(new Pointer(1, 0));
     }
 
     static RocksStateStore open(StorageEnv env) {
@@ -103,7 +113,7 @@ final class RocksStateStore implements StateStore {
      * What {@code CURRENT-DB} says. RocksDB takes damage at the end of its manifest for a write
      * that was cut short, and opens as of before; so what it has forced is remembered here too.
      *
-     * @param database number of the current one, 0 for none
+     * @param database number of the current one
      * @param forced index up to which it is durable at least
      */
     private record Pointer(int database, long forced) {
@@ -120,7 +130,9 @@ final class RocksStateStore implements StateStore {
 
     private Pointer pointer() throws IOException {
         Path path = env.directory().resolve(POINTER);
-        if (!Files.exists(path)) return new Pointer(0, 0);
+        if (!Files.exists(path)) {
+            throw new StorageException.Corruption(path + " is missing; restore the member", null);
+        }
         String text = Files.readString(path, StandardCharsets.ISO_8859_1);
         // Written twice, so that damage shows.
         String[] lines = text.split("\n", -1);
@@ -131,7 +143,11 @@ final class RocksStateStore implements StateStore {
     private void point(Database current, Applied forced) throws IOException {
         String name = current.path().getFileName().toString();
         int number = Integer.parseInt(name.substring("db-".length()));
-        String line = new Pointer(number, forced.index()).toString();
+        write(new Pointer(number, forced.index()));
+    }
+
+    private void write(Pointer pointer) throws IOException {
+        String line = pointer.toString();
         FileIo io = env.io();
         Path draft = env.directory().resolve(POINTER + DirectoryLock.DRAFT_SUFFIX);
         if (io.exists(draft)) io.delete(draft);

@@ -34,6 +34,9 @@ import java.util.concurrent.CompletableFuture;
  * what the disk holds (after a failed fsync the kernel may have dropped the dirty pages).
  */
 final class FileRaftLog implements RaftLog {
+    /** In format 2 the {@link WalHead} is mandatory. Format 1 gets one at its next write. */
+    private static final int FORMAT = 2;
+
     /** A file offset is an int in memory. */
     private static final long UNIT_BYTES_MAX = 1 << 30;
 
@@ -47,6 +50,8 @@ final class FileRaftLog implements RaftLog {
 
     // Used by the writer thread, and by the opener before it starts.
     private WalSegment current; // null before the first unit of a new log
+    private WalHead head; // null in a directory of format 1 that has none yet
+    private boolean mustRoll; // a segment may exist that names the present end of the current one
     private long offset;
     private long group;
     private long resumeGroup; // above 0: voids the records of a failed or torn group first
@@ -74,6 +79,7 @@ final class FileRaftLog implements RaftLog {
             StorageEnv env,
             LogSettings settings,
             AutoCloseable directoryLock,
+            WalHead headOrNull,
             WalRecovery.Found found)
             throws IOException {
         this.env = env;
@@ -86,6 +92,7 @@ final class FileRaftLog implements RaftLog {
         durableIndex = index.lastIndex();
         segments.addAll(found.chain());
         current = segments.peekLast();
+        head = headOrNull;
         offset = found.end();
         group = found.group();
         resumeGroup = found.mustResume() ? found.highestGroup() + 1 : 0;
@@ -126,15 +133,48 @@ final class FileRaftLog implements RaftLog {
             StorageEnv env, LogSettings settings, AutoCloseable directoryLock) {
         Path directory = env.directory();
         try {
-            new Stamp(FileStorageProvider.NAME, StorageProvider.Part.LOG, 1)
-                    .checkOrWrite(env.io(), directory);
-            DirectoryLock.recover(env.io(), directory);
+            WalHead head = checkOrCreate(env.io(), directory);
             WalRecovery.Found found =
-                    WalRecovery.recover(env.io(), directory, settings.cacheBytes());
-            return new FileRaftLog(env, settings, directoryLock, found);
+                    WalRecovery.recover(env.io(), directory, head, settings.cacheBytes());
+            return new FileRaftLog(env, settings, directoryLock, head, found);
         } catch (IOException e) {
             throw StorageException.of("cannot open the raft log in " + directory, e);
         }
+    }
+
+    /**
+     * Checks the marker files, or creates them. A new log gets its head marker, then its stamp,
+     * then segments, so a crash cannot leave a later one without the earlier ones.
+     *
+     * @return the head marker; null only in format 1
+     */
+    private static WalHead checkOrCreate(FileIo io, Path directory) throws IOException {
+        Stamp stamp = new Stamp(FileStorageProvider.NAME, StorageProvider.Part.LOG, FORMAT);
+        WalHead head = WalHead.find(io, directory);
+        if (Stamp.find(io, directory).isPresent()) {
+            int format = stamp.checkOrWrite(io, directory);
+            if (head == null && format == FORMAT) throw missing(directory, "*.head");
+            DirectoryLock.recover(io, directory);
+            return head;
+        }
+        boolean used = head != null && !head.equals(WalHead.EMPTY);
+        if (used || io.list(directory).stream().anyMatch(path -> WalSegment.idOf(path) != 0)) {
+            throw missing(directory, "STAMP");
+        }
+        DirectoryLock.recover(io, directory);
+        if (head == null) WalHead.EMPTY.write(io, directory, null);
+        stamp.checkOrWrite(io, directory);
+        return WalHead.EMPTY;
+    }
+
+    private static StorageException missing(Path directory, String file) {
+        return new StorageException.Corruption(
+                "the Raft log in "
+                        + directory
+                        + " is incomplete: its "
+                        + file
+                        + " file is missing; restore this member from its peers or from a backup",
+                null);
     }
 
     private SegmentSupply supply(LogSettings settings, WalRecovery.Found found) throws IOException {
@@ -539,16 +579,56 @@ final class FileRaftLog implements RaftLog {
         synchronized (lock) {
             needed = queue.peek().bytes;
         }
-        boolean rolls = current == null || offset + needed > current.bytes;
-        WalSegment segment = rolls ? supply.take(needed + WalFormat.SEGMENT_RECORD_BYTES) : current;
+        if (current == null || mustRoll || offset + needed > current.bytes) roll(needed);
         synchronized (lock) {
-            long number = Math.max(group, resumeGroup) + 1;
-            stage.open(segment, rolls ? 0 : offset, number, tail);
-            if (rolls) stage.addStart(tail.start(current == null ? 0 : current.id, offset));
+            stage.open(current, offset, Math.max(group, resumeGroup) + 1, tail);
             stage.reserve(needed);
             stageQueued();
             return takeStage();
         }
+    }
+
+    /**
+     * Starts the next segment, with its first record as a group of its own. A failed write may
+     * still have stored that record, and recovery would then cut the current segment where the
+     * record says. So nothing more is appended to the current segment.
+     */
+    private void roll(long unitBytes) throws IOException {
+        WalSegment segment = supply.take(unitBytes + WalFormat.SEGMENT_RECORD_BYTES);
+        long number = Math.max(group, resumeGroup) + 1;
+        long[] start = tail.start(current == null ? 0 : current.id, offset).longs();
+        ByteBuffer record = ByteBuffer.allocate(WalFormat.SEGMENT_RECORD_BYTES);
+        long flags = WalFormat.group(number, true, true);
+        WalFormat.putControl(record, 0, segment.id, flags, WalFormat.SEGMENT, start);
+        try {
+            segment.write(record.flip(), 0);
+        } catch (FileIo.OutOfSpace e) {
+            mustRoll = true;
+            supply.release(segment);
+            throw StorageException.of("cannot write " + segment.path, e);
+        }
+        synchronized (lock) {
+            segments.add(segment);
+        }
+        force(segment);
+        current = segment;
+        offset = WalFormat.SEGMENT_RECORD_BYTES;
+        group = number;
+        resumeGroup = 0;
+        mustRoll = false;
+        supply.prepare();
+    }
+
+    /** Makes the head marker name the current segment, before a unit is written to it. */
+    private void advanceHead() {
+        if (head != null && head.segmentId() == current.id) return;
+        WalHead next = new WalHead(current.id, current.bytes);
+        try {
+            next.write(env.io(), directory, head);
+        } catch (IOException e) {
+            throw StorageException.of("cannot write the head marker in " + directory, e);
+        }
+        head = next;
     }
 
     /** Voids what a torn or failed group left behind {@link #offset}; see {@link WalFormat}. */
@@ -569,16 +649,22 @@ final class FileRaftLog implements RaftLog {
     }
 
     private void writeAndForce(WalGroup taken) throws IOException {
+        advanceHead();
         WalSegment segment = taken.segment();
         long begin = System.nanoTime();
         try {
             segment.write(taken.bytes(), taken.start());
         } catch (FileIo.OutOfSpace e) {
-            if (segment == current) resumeGroup = Math.max(group, resumeGroup) + 2;
-            else supply.release(segment);
+            resumeGroup = Math.max(group, resumeGroup) + 2;
             throw StorageException.of("cannot write " + segment.path, e);
         }
         long middle = System.nanoTime();
+        force(segment);
+        env.observe(StorageEnv.Timing.LOG_WRITE, middle - begin);
+        env.observe(StorageEnv.Timing.LOG_FSYNC, System.nanoTime() - middle);
+    }
+
+    private static void force(WalSegment segment) {
         try {
             segment.force();
         } catch (IOException e) {
@@ -588,8 +674,6 @@ final class FileRaftLog implements RaftLog {
                             + " failed; check the disk, then restart this member",
                     e);
         }
-        env.observe(StorageEnv.Timing.LOG_WRITE, middle - begin);
-        env.observe(StorageEnv.Timing.LOG_FSYNC, System.nanoTime() - middle);
     }
 
     /**
@@ -601,13 +685,10 @@ final class FileRaftLog implements RaftLog {
         group = forced.number();
         resumeGroup = 0;
         offset = forced.end();
-        boolean starts = forced.segment() != current;
         List<WalSegment> released = new ArrayList<>();
         WalGroup next = null;
         boolean moreToWrite;
         synchronized (lock) {
-            if (starts) segments.add(forced.segment());
-            current = forced.segment();
             forced.noteMaxIndex(segments);
             tail = forced.tail();
             durableIndex = tail.lastIndex();
@@ -623,7 +704,6 @@ final class FileRaftLog implements RaftLog {
         }
         if (moreToWrite) completions.hand(units, null);
         else completions.complete(units, null);
-        if (starts) supply.prepare();
         for (WalSegment segment : released) segment.whenUnread(() -> supply.release(segment));
         return next;
     }

@@ -123,9 +123,12 @@ final class FileStateStore implements StateStore {
         FileIo io = env.io();
         Path directory = env.directory();
         try {
-            checkFormat(io, directory);
+            // The stamp is written last: where it exists, a missing manifest is corruption.
+            boolean stamped = Stamp.find(io, directory).isPresent();
+            if (stamped) checkFormat(io, directory);
             DirectoryLock.recover(io, directory);
-            Manifest manifest = readOrCreate(io, directory);
+            Manifest manifest = readOrCreate(io, directory, stamped);
+            if (!stamped) checkFormat(io, directory);
             deleteLeftovers(io, directory, manifest);
             TableFiles files =
                     new TableFiles(
@@ -155,13 +158,14 @@ final class FileStateStore implements StateStore {
                         + ". Save a snapshot with that build and restore it with this one.");
     }
 
-    private static Manifest readOrCreate(FileIo io, Path directory) throws IOException {
-        if (io.exists(Manifest.path(directory))) return Manifest.read(io, directory);
-        for (Path path : io.list(directory)) {
-            if (Table.idOf(path) != 0) {
-                throw new StorageException.Corruption(
-                        directory + " has tables but no MANIFEST; restore it from a backup", null);
-            }
+    private static Manifest readOrCreate(FileIo io, Path directory, boolean stamped)
+            throws IOException {
+        Path file = Manifest.path(directory);
+        if (io.exists(file)) return Manifest.read(io, directory);
+        if (stamped || io.list(directory).stream().anyMatch(path -> Table.idOf(path) != 0)) {
+            throw new StorageException.Corruption(
+                    file + " is missing; restore this member from its peers or from a backup",
+                    null);
         }
         Manifest manifest = Manifest.empty();
         manifest.write(io, directory);

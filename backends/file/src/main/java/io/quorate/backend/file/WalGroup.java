@@ -115,12 +115,6 @@ final class WalGroup {
         }
     }
 
-    /** The first record of a new segment. */
-    void addStart(WalFormat.SegmentStart record) {
-        reserve(WalFormat.SEGMENT_RECORD_BYTES);
-        putControl(WalFormat.SEGMENT, true, record.longs());
-    }
-
     /** Adds a unit that it {@link #takes} and tells the index where the entries are going to be. */
     void add(WalUnit unit, LogIndex index) {
         units.add(unit);

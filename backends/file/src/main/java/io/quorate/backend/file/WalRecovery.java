@@ -20,6 +20,7 @@ import java.util.Map;
  * <ol>
  *   <li>The <em>tip</em> is the segment with the highest id whose first record is whole. Its first
  *       group was written only after everything before had been forced.
+ *   <li>The tip must not be older or shorter than the segment that the {@link WalHead} names.
  *   <li>The <em>chain</em> goes back from the tip by the previous-segment ids. What is not in the
  *       chain is spare: released by a compaction, or prepared and never used.
  *   <li>A segment before the tip must be whole up to the end that its successor names.
@@ -76,11 +77,12 @@ final class WalRecovery {
         index = new LogIndex(cacheBytesMax, 0, 0);
     }
 
-    static Found recover(FileIo io, Path directory, long cacheBytesMax) throws IOException {
+    static Found recover(FileIo io, Path directory, WalHead headOrNull, long cacheBytesMax)
+            throws IOException {
         WalRecovery recovery = new WalRecovery(io, directory, cacheBytesMax);
         boolean done = false;
         try {
-            Found found = recovery.run();
+            Found found = recovery.run(headOrNull);
             done = true;
             return found;
         } finally {
@@ -88,8 +90,9 @@ final class WalRecovery {
         }
     }
 
-    private Found run() throws IOException {
+    private Found run(WalHead headOrNull) throws IOException {
         findChain();
+        if (headOrNull != null) requireHead(headOrNull);
         for (int i = 0; i < chain.size(); i++) {
             WalSegment segment = chain.get(i);
             load(segment, segment.bytes);
@@ -133,6 +136,30 @@ final class WalRecovery {
             at = started.get(start(at).previousId());
         }
         others.sort(Comparator.comparingLong(segment -> segment.id));
+    }
+
+    /** A newer tip is valid: the log crashed before it renamed the marker, and wrote no unit. */
+    private void requireHead(WalHead head) throws IOException {
+        long tipId = chain.isEmpty() ? 0 : chain.getLast().id;
+        long tipBytes = chain.isEmpty() ? 0 : chain.getLast().bytes;
+        if (tipId > head.segmentId()) return;
+        if (tipId == head.segmentId() && tipBytes >= head.segmentBytes()) return;
+        Path path = directory.resolve(WalSegment.fileName(head.segmentId()));
+        String problem = "is missing";
+        if (io.exists(path)) {
+            try (FileIo.Channel file = io.open(path, FileIo.Mode.READ)) {
+                problem =
+                        file.size() < head.segmentBytes()
+                                ? "is truncated to " + file.size() + " of " + head.segmentBytes() + " bytes"
+                                : "is damaged at offset 0";
+            }
+        }
+        throw new StorageException.Corruption(
+                path
+                        + ", the newest segment of the Raft log, "
+                        + problem
+                        + "; restore this member from its peers or from a backup",
+                null);
     }
 
     /** The first record of a segment, or null when it is not whole. */
@@ -311,7 +338,8 @@ final class WalRecovery {
                             + " lacks a segment: the log starts after "
                             + baseIndex
                             + " but the files after "
-                            + index.baseIndex(),
+                            + index.baseIndex()
+                            + "; restore this member from its peers or from a backup",
                     null);
         }
         if (index.baseTerm() != baseTerm) {

@@ -56,6 +56,14 @@ class KitCanFailTest {
                 "identityHardStateAndBaseSurviveWithoutEntries",
                 "but was: <HardState\\[term=0"),
         KILL(EarlyLog.class, "acknowledgedEntriesSurviveAKill", "[0-9]+ of [0-9]+"),
+        LOST_LOG_FILES(
+                LogWithoutHead.class,
+                "closedLogWithTruncatedOrMissingFilesIsRejectedOrComplete",
+                "\\.wal.*last index"),
+        LOST_STATE_FILES(
+                NaiveReopen.class,
+                "closedStateWithTruncatedOrMissingFilesIsRejectedOrComplete",
+                "state deleted.*expected: <> but was"),
         POWER_LOSS_SIMULATED(
                 WrongForce.class,
                 "logComesBackAsAPrefixAfterPowerLoss",
@@ -215,6 +223,20 @@ class KitCanFailTest {
         @Override
         protected StorageProvider provider() {
             return new WrongBackends.ForgetsHardState();
+        }
+    }
+
+    static final class LogWithoutHead extends Reopen {
+        @Override
+        protected StorageProvider provider() {
+            return new WrongBackends.TrustsItsNewestSegment();
+        }
+    }
+
+    static final class NaiveReopen extends Reopen {
+        @Override
+        protected StorageProvider provider() {
+            return new NaiveStorageProvider();
         }
     }
 

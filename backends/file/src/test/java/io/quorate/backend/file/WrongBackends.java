@@ -14,6 +14,8 @@ import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.WriteBatch;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -118,6 +120,20 @@ final class WrongBackends {
         @Override
         public StateStore openState(StorageEnv env) {
             return file.openState(env);
+        }
+    }
+
+    /** Takes the newest segment that it finds, at any length, for the end of its log. */
+    public static final class TrustsItsNewestSegment extends Spoilt {
+        @Override
+        public RaftLog openLog(StorageEnv env) {
+            try {
+                WalHead head = WalHead.find(env.io(), env.directory());
+                if (head != null) WalHead.EMPTY.write(env.io(), env.directory(), head);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            return super.openLog(env);
         }
     }
 

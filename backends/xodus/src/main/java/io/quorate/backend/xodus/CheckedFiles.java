@@ -64,7 +64,8 @@ final class CheckedFiles implements DataReader, DataWriter {
     private volatile boolean closing;
 
     /** The log as it stood between two transactions. */
-    private record Capture(long high, PartFile tail, int tailCrc) {}
+    private record Capture(
+            long high, PartFile tail, int tailCrc, int fullFiles, List<PartFile> garbage) {}
 
     private CheckedFiles(
             FileIo io,
@@ -100,7 +101,7 @@ final class CheckedFiles implements DataReader, DataWriter {
             throws IOException {
         FileIo.Channel channel = io.open(markPath(directory, prefix), FileIo.Mode.CREATE_NEW);
         try {
-            Mark first = new Mark(1, settings.fileBytes(), settings.pageBytes(), 0, 0);
+            Mark first = new Mark(1, settings.fileBytes(), settings.pageBytes(), 0, 0, 0);
             channel.preallocate(Mark.BYTES);
             channel.write(first.slot(), first.position());
             channel.force(true);
@@ -116,6 +117,7 @@ final class CheckedFiles implements DataReader, DataWriter {
     static CheckedFiles open(FileIo io, Path directory, String prefix, Failure failure)
             throws IOException {
         Path markPath = markPath(directory, prefix);
+        if (!io.exists(markPath)) throw corrupt(markPath + " is missing");
         FileIo.Channel channel = io.open(markPath, FileIo.Mode.READ_WRITE);
         CheckedFiles files = null;
         try {
@@ -155,11 +157,24 @@ final class CheckedFiles implements DataReader, DataWriter {
                                     mark.tailCrc());
             files.put(address, file);
         }
-        if (mark.high() > 0 && !files.containsKey(tail)) {
-            throw new StorageException.Corruption(
-                    path(tail) + " is missing; restore the member from its peers or a backup",
-                    null);
+        if (mark.high() > 0 && !files.containsKey(tail)) throw corrupt(path(tail) + " is missing");
+        int found = fullFilesBefore(tail);
+        if (found >= mark.fullFiles()) return;
+        for (Map.Entry<Long, PartFile> file : files.entrySet()) {
+            if (file.getValue().isTruncated()) throw corrupt(path(file.getKey()) + " is truncated");
         }
+        throw corrupt(directory + " is missing " + (mark.fullFiles() - found) + " of its .xd files");
+    }
+
+    private int fullFilesBefore(long address) {
+        int count = 0;
+        for (PartFile file : files.headMap(address).values()) if (!file.isTruncated()) count++;
+        return count;
+    }
+
+    private static StorageException corrupt(String problem) {
+        return new StorageException.Corruption(
+                problem + "; restore the member from its peers or from a backup", null);
     }
 
     /** The file that the byte before {@code high} is in. */
@@ -220,15 +235,16 @@ final class CheckedFiles implements DataReader, DataWriter {
         }
         if (captured == null) throw new IllegalStateException("the environment is closed");
         try {
+            skipDraining(captured.garbage);
             drainAll();
-            if (captured.high != mark.high()) {
+            if (captured.high != mark.high() || captured.fullFiles != mark.fullFiles()) {
                 captured.tail.force();
-                Mark next = mark.next(captured.high, captured.tailCrc);
+                Mark next = mark.next(captured.high, captured.tailCrc, captured.fullFiles);
                 markChannel.write(next.slot(), next.position());
                 markChannel.force(false);
                 mark = next;
             }
-            deleteGarbage();
+            deleteGarbage(captured.garbage);
         } catch (IOException e) {
             throw failed("cannot make the environment in " + directory + " durable", e);
         }
@@ -247,16 +263,26 @@ final class CheckedFiles implements DataReader, DataWriter {
         }
     }
 
+    /** Xodus removes files outside its commit lock; the monitor keeps both lists consistent. */
     private Capture captured() {
-        Map.Entry<Long, PartFile> last = files.lastEntry();
-        // A transaction that was taken back may leave an empty file at the end.
-        if (last != null && last.getValue().length() == 0) last = files.lowerEntry(last.getKey());
-        if (last == null) return new Capture(0, null, 0);
-        PartFile tail = last.getValue();
-        try {
-            return new Capture(last.getKey() + tail.length(), tail, tail.tailCrc());
-        } catch (IOException e) {
-            throw failed("cannot read " + path(last.getKey()), e);
+        synchronized (garbage) {
+            Map.Entry<Long, PartFile> last = files.lastEntry();
+            // A transaction that was taken back may leave an empty file at the end.
+            if (last != null && last.getValue().length() == 0) {
+                last = files.lowerEntry(last.getKey());
+            }
+            if (last == null) return new Capture(0, null, 0, 0, List.copyOf(garbage));
+            PartFile tail = last.getValue();
+            try {
+                return new Capture(
+                        last.getKey() + tail.length(),
+                        tail,
+                        tail.tailCrc(),
+                        fullFilesBefore(last.getKey()),
+                        List.copyOf(garbage));
+            } catch (IOException e) {
+                throw failed("cannot read " + path(last.getKey()), e);
+            }
         }
     }
 
@@ -265,12 +291,25 @@ final class CheckedFiles implements DataReader, DataWriter {
         return captured().high;
     }
 
-    private void deleteGarbage() throws IOException {
-        List<PartFile> deleting;
+    /** Garbage need not be written, unless a mark that is being made still refers to it. */
+    private void skipDraining(List<PartFile> unneeded) {
+        if (unneeded.isEmpty()) return;
+        drainLock.lock();
+        try {
+            undrained.removeAll(unneeded);
+        } finally {
+            drainLock.unlock();
+        }
+    }
+
+    /**
+     * Deletes the files that were garbage when the mark was captured. A file that was removed later
+     * must stay: the transaction that moved its content may lie behind the mark.
+     */
+    private void deleteGarbage(List<PartFile> deleting) throws IOException {
+        if (deleting.isEmpty()) return;
         synchronized (garbage) {
-            if (garbage.isEmpty()) return;
-            deleting = List.copyOf(garbage);
-            garbage.clear();
+            garbage.removeAll(deleting);
         }
         for (PartFile file : deleting) file.delete();
         io.forceDirectory(directory);
@@ -373,11 +412,9 @@ final class CheckedFiles implements DataReader, DataWriter {
     public void removeBlock(long address, RemoveBlockType type) {
         requireUsable();
         if (mark.high() == 0) throw cut(address);
-        PartFile file = files.remove(address);
-        if (file == null) return;
-        undrained.remove(file);
         synchronized (garbage) {
-            garbage.add(file);
+            PartFile file = files.remove(address);
+            if (file != null) garbage.add(file);
         }
     }
 

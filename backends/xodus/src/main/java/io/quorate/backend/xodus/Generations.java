@@ -2,7 +2,10 @@ package io.quorate.backend.xodus;
 
 import io.quorate.spi.storage.DirectoryLock;
 import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.Stamp;
+import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -24,20 +27,39 @@ final class Generations {
 
     private Generations() {}
 
-    /** Opens the current environment of a directory, or makes the first, and tidies up. */
-    static Database openCurrent(FileIo io, Path directory, XodusSettings settings, Failure failure)
+    /**
+     * Opens the current environment of a directory, or makes the first, and tidies up. The stamp of
+     * a new directory is written last: where it exists, a missing {@code CURRENT} is corruption.
+     */
+    static Database openCurrent(
+            StorageEnv env, StorageProvider.Part part, XodusSettings settings, Failure failure)
             throws IOException {
+        FileIo io = env.io();
+        Path directory = env.directory();
+        Stamp stamp = new Stamp(XodusStorageProvider.NAME, part, 1);
+        boolean stamped = Stamp.find(io, directory).isPresent();
+        if (stamped) stamp.checkOrWrite(io, directory);
         DirectoryLock.recover(io, directory);
         if (io.exists(directory.resolve(FILE))) {
+            if (!stamped) stamp.checkOrWrite(io, directory);
             long generation = read(io, directory);
             deleteOthers(io, directory, generation);
             return Database.open(io, directory, generation, settings, failure);
         }
-        requireNothingLost(io, directory);
+        if (stamped || holdsData(io, directory)) {
+            throw new StorageException.Corruption(
+                    directory.resolve(FILE)
+                            + " is missing; restore the member from its peers or from a backup",
+                    null);
+        }
+        // Data files go first, so that a crash never leaves one without its mark.
+        for (Path path : io.list(directory)) if (isDataFile(path)) io.delete(path);
+        io.forceDirectory(directory);
         deleteOthers(io, directory, 0);
         Database first = Database.create(io, directory, 1, settings, failure);
         try {
             write(io, directory, 1);
+            stamp.checkOrWrite(io, directory);
             return first;
         } catch (IOException | RuntimeException e) {
             first.close();
@@ -82,21 +104,24 @@ final class Generations {
         return (int) crc.getValue();
     }
 
-    /** Without CURRENT there may be what a crash left of the creation, but no more than that. */
-    private static void requireNothingLost(FileIo io, Path directory) throws IOException {
+    /** Returns whether a directory holds more than a crash during its creation can leave. */
+    private static boolean holdsData(FileIo io, Path directory) throws IOException {
+        long marks = 0;
+        boolean dataFiles = false;
         for (Path path : io.list(directory)) {
+            dataFiles |= isDataFile(path);
             if (!path.getFileName().toString().endsWith(".mark")) continue;
-            long sequence;
             try (FileIo.Channel channel = io.open(path, FileIo.Mode.READ)) {
-                sequence = Mark.read(channel, path).sequence();
+                marks = Math.max(marks, Mark.read(channel, path).sequence());
             } catch (StorageException.Corruption e) {
-                continue; // cut short in its first write
-            }
-            if (sequence > MARKS_OF_CREATION) {
-                throw new StorageException.Corruption(
-                        directory + " has data but no CURRENT; restore it from a backup", null);
+                // Cut short in its first write, which precedes all data files.
             }
         }
+        return marks > MARKS_OF_CREATION || marks == 0 && dataFiles;
+    }
+
+    private static boolean isDataFile(Path path) {
+        return path.getFileName().toString().endsWith(".xd");
     }
 
     private static void deleteOthers(FileIo io, Path directory, long generation)

@@ -22,15 +22,19 @@ import java.util.zip.CRC32C;
  * @param pageBytes size of its pages, likewise
  * @param high end of what is durable, in bytes since the environment began
  * @param tailCrc checksum of the page checksums of the file that holds {@code high}
+ * @param fullFiles number of complete files before that one. Garbage collection leaves gaps between
+ *     their addresses, so only this count shows that one is missing. Stored behind the record with
+ *     a checksum of its own; 0 in marks that were written without it
  */
-record Mark(long sequence, long fileBytes, int pageBytes, long high, int tailCrc) {
+record Mark(long sequence, long fileBytes, int pageBytes, long high, int tailCrc, int fullFiles) {
     static final int BYTES = 2048;
     private static final int SECTOR = 512;
     private static final int RECORD = 8 + 8 + 8 + 4 + 8 + 4;
+    private static final int EXTENDED_RECORD = RECORD + 4 + 4;
     private static final long MAGIC = 0x7175_6f72_786f_6431L;
 
-    Mark next(long newHigh, int newTailCrc) {
-        return new Mark(sequence + 1, fileBytes, pageBytes, newHigh, newTailCrc);
+    Mark next(long newHigh, int newTailCrc, int newFullFiles) {
+        return new Mark(sequence + 1, fileBytes, pageBytes, newHigh, newTailCrc, newFullFiles);
     }
 
     /** Where its slot begins. */
@@ -45,7 +49,9 @@ record Mark(long sequence, long fileBytes, int pageBytes, long high, int tailCrc
             slot.position(copy * SECTOR);
             slot.putLong(MAGIC).putLong(sequence).putLong(fileBytes).putInt(pageBytes);
             slot.putLong(high).putInt(tailCrc);
-            slot.putInt(crc(slot.array(), copy * SECTOR));
+            slot.putInt(crc(slot.array(), copy * SECTOR, RECORD));
+            slot.putInt(fullFiles);
+            slot.putInt(crc(slot.array(), copy * SECTOR, EXTENDED_RECORD));
         }
         return slot.rewind();
     }
@@ -53,7 +59,8 @@ record Mark(long sequence, long fileBytes, int pageBytes, long high, int tailCrc
     /**
      * The latest mark of a file.
      *
-     * @throws StorageException.Corruption when there is none
+     * @throws StorageException.Corruption when there is none, or when the file is truncated and
+     *     may have lost the latest
      */
     static Mark read(FileIo.Channel channel, Path path) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES);
@@ -63,7 +70,7 @@ record Mark(long sequence, long fileBytes, int pageBytes, long high, int tailCrc
             Mark mark = decode(bytes.array(), at);
             if (mark != null && (latest == null || mark.sequence > latest.sequence)) latest = mark;
         }
-        if (latest == null) {
+        if (latest == null || bytes.hasRemaining()) {
             throw new StorageException.Corruption(
                     path + " is damaged; restore the member from its peers or from a backup", null);
         }
@@ -73,19 +80,20 @@ record Mark(long sequence, long fileBytes, int pageBytes, long high, int tailCrc
     private static Mark decode(byte[] bytes, int at) {
         ByteBuffer copy = ByteBuffer.wrap(bytes, at, SECTOR);
         if (copy.getLong() != MAGIC) return null;
-        Mark mark =
-                new Mark(
-                        copy.getLong(),
-                        copy.getLong(),
-                        copy.getInt(),
-                        copy.getLong(),
-                        copy.getInt());
-        return copy.getInt() == crc(bytes, at) ? mark : null;
+        long sequence = copy.getLong();
+        long fileBytes = copy.getLong();
+        int pageBytes = copy.getInt();
+        long high = copy.getLong();
+        int tailCrc = copy.getInt();
+        if (copy.getInt() != crc(bytes, at, RECORD)) return null;
+        int fullFiles = copy.getInt();
+        if (copy.getInt() != crc(bytes, at, EXTENDED_RECORD)) fullFiles = 0;
+        return new Mark(sequence, fileBytes, pageBytes, high, tailCrc, fullFiles);
     }
 
-    private static int crc(byte[] bytes, int at) {
+    private static int crc(byte[] bytes, int at, int length) {
         CRC32C crc = new CRC32C();
-        crc.update(bytes, at, RECORD);
+        crc.update(bytes, at, length);
         return (int) crc.getValue();
     }
 }

@@ -39,6 +39,8 @@ final class PartFile {
 
     private boolean sealed; // whether the checksums are on disk; of the thread that drains
 
+    private boolean truncated; // set only while the file is opened
+
     private PartFile(FileIo io, Path path, long fileBytes, int pageBytes) {
         this.io = io;
         this.path = path;
@@ -60,6 +62,7 @@ final class PartFile {
         file.length = fileBytes;
         file.drained = fileBytes;
         file.sealed = true;
+        file.truncated = file.channel.size() < file.sealedBytes();
         return file;
     }
 
@@ -92,6 +95,20 @@ final class PartFile {
         }
         if (tailCrc() != tailCrc) throw damaged("[0, " + newLength + ")");
         sealed = isFull();
+        if (sealed && channel.size() < sealedBytes()) throw damaged("its table of checksums");
+    }
+
+    /** Returns the size of a full file with its table of checksums. */
+    private long sealedBytes() {
+        return fileBytes + 4 * (fileBytes / pageBytes) + 4;
+    }
+
+    /**
+     * Returns whether a file that should be full was shorter when it was opened. A crash can leave
+     * such a file only if it had become garbage before it was written completely.
+     */
+    boolean isTruncated() {
+        return truncated;
     }
 
     long length() {

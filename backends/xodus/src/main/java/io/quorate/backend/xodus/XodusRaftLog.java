@@ -6,7 +6,6 @@ import io.quorate.spi.storage.Identity;
 import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.RaftLog;
-import io.quorate.spi.storage.Stamp;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
@@ -107,18 +106,12 @@ final class XodusRaftLog implements RaftLog {
             StorageEnv env, XodusSettings settings, AutoCloseable directoryLock) {
         Failure failure = new Failure(env);
         try {
-            new Stamp(XodusStorageProvider.NAME, StorageProvider.Part.LOG, 1)
-                    .checkOrWrite(env.io(), env.directory());
-            Database database = openDatabase(env, settings, failure);
+            Database database =
+                    Generations.openCurrent(env, StorageProvider.Part.LOG, settings, failure);
             return new XodusRaftLog(env, settings, directoryLock, failure, database);
         } catch (IOException e) {
             throw StorageException.of("cannot open the log in " + env.directory(), e);
         }
-    }
-
-    private static Database openDatabase(StorageEnv env, XodusSettings settings, Failure failure)
-            throws IOException {
-        return Generations.openCurrent(env.io(), env.directory(), settings, failure);
     }
 
     private void loadImage() {
@@ -449,7 +442,7 @@ final class XodusRaftLog implements RaftLog {
         try {
             long marks = database.marks();
             database.close();
-            database = openDatabase(env, settings, failure);
+            database = Generations.openCurrent(env, StorageProvider.Part.LOG, settings, failure);
             Database opened = database;
             Transaction transaction = opened.snapshot();
             LogImage found = Database.translated(() -> LogRows.load(opened, transaction));

@@ -5,7 +5,6 @@ import io.quorate.spi.storage.DirectoryLock;
 import io.quorate.spi.storage.Install;
 import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.ReadView;
-import io.quorate.spi.storage.Stamp;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
@@ -123,11 +122,9 @@ final class XodusStateStore implements StateStore {
     private static XodusStateStore openLocked(
             StorageEnv env, XodusSettings settings, AutoCloseable directoryLock) {
         try {
-            new Stamp(XodusStorageProvider.NAME, StorageProvider.Part.STATE, 1)
-                    .checkOrWrite(env.io(), env.directory());
             Failure failure = new Failure(env);
             Database database =
-                    Generations.openCurrent(env.io(), env.directory(), settings, failure);
+                    Generations.openCurrent(env, StorageProvider.Part.STATE, settings, failure);
             return new XodusStateStore(env, settings, directoryLock, failure, database);
         } catch (IOException e) {
             throw StorageException.of("cannot open the state in " + env.directory(), e);

@@ -54,6 +54,8 @@ final class HeapStore implements StateStore {
         this.journal = new Journal(env.io(), env.directory());
         try {
             onDisk(() -> {
+                // The stamp comes last: where it exists, a missing journal is corruption.
+                if (Stamp.find(env.io(), env.directory()).isEmpty()) journal.create();
                 STAMP.checkOrWrite(env.io(), env.directory());
                 DirectoryLock.recover(env.io(), env.directory());
                 state = journal.replay();

@@ -9,16 +9,19 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * The files of a state, numbered without gaps: a base holds all rows, and each delta behind it what
  * has changed. A file is written as a draft, forced, and only then given its name; so after a crash
- * it is whole or not there, and a bad checksum always means damage. Every access goes through
- * {@link FileIo}, where the kit injects its faults. For one thread, but for {@link #bytes}.
+ * it is whole or not there, and a bad checksum always means damage. It counts once an empty marker
+ * file, {@code N.head}, is renamed to its number, so the loss of the newest file is detected too.
+ * Every access goes through {@link FileIo}, where the kit injects its faults. For one thread, but for {@link #bytes}.
  */
 final class Journal {
     private static final String BASE = ".base";
     private static final String DELTA = ".delta";
+    private static final String HEAD = ".head";
 
     private final FileIo io;
     private final Path directory;
@@ -38,9 +41,17 @@ final class Journal {
         return bytes;
     }
 
+    /** Creates the marker of an empty journal, unless the directory has files of a journal. */
+    void create() throws IOException {
+        if (head().isPresent() || !files().isEmpty()) return;
+        io.open(directory.resolve(0 + HEAD), FileIo.Mode.CREATE_NEW).close();
+        io.forceDirectory(directory);
+    }
+
     /** Reads the state that the files hold. */
     State replay() throws IOException {
-        List<Path> files = files();
+        long head = head().orElseThrow(() -> corrupt(directory + " has no " + HEAD + " file"));
+        List<Path> files = files().stream().filter(file -> number(file) <= head).toList();
         long first =
                 files.stream()
                         .filter(file -> file.toString().endsWith(BASE))
@@ -61,7 +72,8 @@ final class Journal {
                             Changes.decode(content)
                                     .orElseThrow(() -> corrupt(file + " is damaged")));
         }
-        last = next - 1;
+        if (next <= head) throw corrupt("file " + head + " of " + directory + " is missing");
+        last = head;
         bytes = total;
         return state;
     }
@@ -102,9 +114,22 @@ final class Journal {
     }
 
     private void publish(Draft draft, String suffix) throws IOException {
+        // A crash or a full disk may have left a file that the marker never reached.
+        for (Path file : files()) {
+            if (number(file) > last) io.delete(file);
+        }
         io.rename(draft.path(), directory.resolve((last + 1) + suffix));
+        io.forceDirectory(directory);
+        io.rename(directory.resolve(last + HEAD), directory.resolve((last + 1) + HEAD));
         last++;
         io.forceDirectory(directory);
+    }
+
+    private OptionalLong head() throws IOException {
+        return io.list(directory).stream()
+                .filter(file -> file.toString().endsWith(HEAD))
+                .mapToLong(Journal::number)
+                .max();
     }
 
     private ByteBuffer read(Path path) throws IOException {

@@ -1,5 +1,7 @@
 package io.quorate.spi.storage.tck;
 
+import static io.quorate.spi.storage.tck.DirectoryImages.delete;
+import static io.quorate.spi.storage.tck.DirectoryImages.image;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -28,7 +30,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 
 /**
  * What can be done to any durable backend from outside, whatever it does its file access with: its
@@ -56,32 +57,8 @@ public abstract class BlackBoxContract {
         return provider().openState(StorageTesting.env(where).with(small(Part.STATE)));
     }
 
-    // ---- images of a directory ----
-
-    private static TreeMap<String, byte[]> image(Path where) throws IOException {
-        TreeMap<String, byte[]> image = new TreeMap<>();
-        try (Stream<Path> files = Files.walk(where)) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                image.put(where.relativize(file).toString(), Files.readAllBytes(file));
-            }
-        }
-        return image;
-    }
-
     private Path written(Map<String, byte[]> image) throws IOException {
-        Path where = Files.createTempDirectory(directory, "trial");
-        for (Map.Entry<String, byte[]> file : image.entrySet()) {
-            Path path = where.resolve(file.getKey());
-            Files.createDirectories(path.getParent());
-            Files.write(path, file.getValue());
-        }
-        return where;
-    }
-
-    private static void delete(Path where) throws IOException {
-        try (Stream<Path> files = Files.walk(where)) {
-            for (Path file : files.sorted((a, b) -> b.compareTo(a)).toList()) Files.delete(file);
-        }
+        return DirectoryImages.write(image, directory);
     }
 
     // ---- damage ----

@@ -10,8 +10,10 @@ import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.Identity;
 import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.Stamp;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
@@ -28,15 +30,25 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 
-/** What a durable backend finds when it is opened again, after a close and after a kill. */
+/**
+ * What a durable backend finds when it is opened again, after a close and after a kill, also when
+ * files were truncated or deleted in between.
+ */
 public abstract class ReopenContract {
     private static final int KILLS = 5;
     private static final int REOPENS = 100;
 
     /** What an engine may write about an open, in files that it replaces later. */
     private static final int NOTES_BYTES = 200_000;
+
+    /** Sizes of a store that loses files: a single file, the next fsync, and several files. */
+    private static final List<Long> WRITES_BEFORE_LOSS = List.of(1L, 2L, 40L);
+
+    private static final int VALUE_BYTES = 4000;
+    private static final int COMPACTED = 5;
 
     @TempDir Path directory;
 
@@ -54,13 +66,21 @@ public abstract class ReopenContract {
     }
 
     private RaftLog openLog() {
+        return openLog(directory);
+    }
+
+    private RaftLog openLog(Path where) {
         require(Part.LOG);
-        return provider().openLog(StorageTesting.env(directory).with(smallLogFiles()));
+        return provider().openLog(StorageTesting.env(where).with(smallLogFiles()));
     }
 
     private StateStore openState() {
+        return openState(directory);
+    }
+
+    private StateStore openState(Path where) {
         require(Part.STATE);
-        return provider().openState(StorageTesting.env(directory).with(smallStateFiles()));
+        return provider().openState(StorageTesting.env(where).with(smallStateFiles()));
     }
 
     /** A test of a half that the provider does not have is not run. */
@@ -246,14 +266,7 @@ public abstract class ReopenContract {
             assertThrows(StorageException.Locked.class, this::openLog);
             acknowledged = Math.max(acknowledged, child.killAfter(1 + random.nextInt(400)));
             RaftLog log = openLog();
-            assertTrue(log.lastIndex() >= acknowledged, log.lastIndex() + " of " + acknowledged);
-            assertTrue(acknowledged > 0);
-            long from = log.baseIndex() + 1;
-            for (LogEntry entry : log.read(from, log.lastIndex() + 1, Long.MAX_VALUE)) {
-                assertArrayEquals(KilledChild.data(entry.index()), entry.data());
-            }
-            // A unit is an entry and its hard state: both or none.
-            assertEquals(log.lastIndex(), log.hardState().vote());
+            assertHolds(log, acknowledged);
             log.close();
         }
     }
@@ -270,17 +283,142 @@ public abstract class ReopenContract {
             assertThrows(StorageException.Locked.class, this::openState);
             acknowledged = Math.max(acknowledged, child.killAfter(1 + random.nextInt(60)));
             StateStore store = openState();
-            long found = store.applied().index();
-            assertTrue(found >= acknowledged, found + " of " + acknowledged);
-            store.verify();
-            try (ReadView view = store.view()) {
-                for (long n = 1; n <= found; n++) {
-                    byte[] key = KilledChild.key(n);
-                    assertArrayEquals(KilledChild.data(n), view.get(StateStoreContract.KEYS, key));
-                }
-                assertEquals(null, view.get(StateStoreContract.KEYS, KilledChild.key(found + 1)));
-            }
+            assertHolds(store, acknowledged);
             store.close();
         }
+    }
+
+    /** Checks a log that a killed child wrote. */
+    private static void assertHolds(RaftLog log, long acknowledged) {
+        assertTrue(log.lastIndex() >= acknowledged, log.lastIndex() + " of " + acknowledged);
+        assertTrue(acknowledged > 0);
+        long from = log.baseIndex() + 1;
+        for (LogEntry entry : log.read(from, log.lastIndex() + 1, Long.MAX_VALUE)) {
+            assertArrayEquals(KilledChild.data(entry.index()), entry.data());
+        }
+        // A unit is an entry and its hard state: both or none.
+        assertEquals(log.lastIndex(), log.hardState().vote());
+    }
+
+    /** Checks a state that a killed child wrote. */
+    private static void assertHolds(StateStore store, long acknowledged) {
+        long found = store.applied().index();
+        assertTrue(found >= acknowledged, found + " of " + acknowledged);
+        store.verify();
+        try (ReadView view = store.view()) {
+            for (long n = 1; n <= found; n++) {
+                byte[] key = KilledChild.key(n);
+                assertArrayEquals(KilledChild.data(n), view.get(StateStoreContract.KEYS, key));
+            }
+            assertEquals(null, view.get(StateStoreContract.KEYS, KilledChild.key(found + 1)));
+        }
+    }
+
+    // ---- truncated and missing files ----
+
+    /** The server takes a directory without a stamp for one that was never used, or was lost. */
+    @Test
+    void firstOpenWritesTheStamp() throws IOException {
+        for (Part part : provider().parts()) {
+            Path home = Files.createTempDirectory(directory, "home");
+            if (part == Part.LOG) openLog(home).close();
+            else openState(home).close();
+            assertEquals(Optional.of(part), Stamp.find(new NioFileIo(), home).map(Stamp::part));
+        }
+    }
+
+    @Test
+    void closedLogWithTruncatedOrMissingFilesIsRejectedOrComplete() throws IOException {
+        Path home = Files.createDirectory(directory.resolve("home"));
+        FileLoss loss = new FileLoss(directory);
+        for (long last : WRITES_BEFORE_LOSS) {
+            LogModel model;
+            try (RaftLog log = openLog(home)) {
+                if (last == 1) log.initialize(new Identity(17, 18));
+                for (long i = log.lastIndex() + 1; i <= last; i++) {
+                    if (i == COMPACTED + 1) log.compact(COMPACTED);
+                    if (i >= last - 1) loss.observe(home);
+                    LogEntry entry = RaftLogContract.entry(i, 1, VALUE_BYTES);
+                    log.append(List.of(entry), new HardState(1, i, i)).join();
+                }
+                loss.observe(home);
+                model = LogModel.of(log);
+            }
+            loss.check(
+                    home,
+                    where -> {
+                        try (RaftLog log = openLog(where)) {
+                            assertEquals(last, log.lastIndex(), "last index");
+                            assertEquals(model.hardState(), log.hardState());
+                            assertEquals(model.identity(), log.identity());
+                            assertTrue(log.baseIndex() <= model.base(), "base index");
+                            RaftLogContract.assertSame(
+                                    model.entries(),
+                                    log.read(model.base() + 1, last + 1, Long.MAX_VALUE));
+                        }
+                    });
+        }
+    }
+
+    @Test
+    void closedStateWithTruncatedOrMissingFilesIsRejectedOrComplete() throws IOException {
+        Path home = Files.createDirectory(directory.resolve("home"));
+        FileLoss loss = new FileLoss(directory);
+        for (long last : WRITES_BEFORE_LOSS) {
+            StateModel model;
+            try (StateStore store = openState(home)) {
+                for (long i = store.applied().index() + 1; i <= last; i++) {
+                    // The first commit has no rows: its position alone must not be lost either.
+                    WriteBatch batch = new WriteBatch();
+                    byte[] value = RaftLogContract.entry(i, 1, VALUE_BYTES).data();
+                    if (i > 1) batch.put(StateStoreContract.KEYS, KilledChild.key(i), value);
+                    boolean force = i >= last - 1;
+                    if (force) loss.observe(home);
+                    Durability durability = force ? Durability.FORCE : Durability.LAZY;
+                    store.commit(batch, new Applied(i, 1), durability).join();
+                }
+                loss.observe(home);
+                model = StateModel.of(store);
+            }
+            loss.check(
+                    home,
+                    where -> {
+                        try (StateStore store = openState(where)) {
+                            assertEquals("", model.difference(store));
+                        }
+                    });
+        }
+    }
+
+    @Test
+    void killedLogWithTruncatedOrMissingFilesIsRejectedOrComplete() throws Exception {
+        require(Part.LOG);
+        Path home = Files.createDirectory(directory.resolve("home"));
+        long acknowledged =
+                KilledChild.start(provider(), "log", home, smallLogFiles()).killAfter(1);
+        new FileLoss(directory)
+                .check(
+                        home,
+                        where -> {
+                            try (RaftLog log = openLog(where)) {
+                                assertHolds(log, acknowledged);
+                            }
+                        });
+    }
+
+    @Test
+    void killedStateWithTruncatedOrMissingFilesIsRejectedOrComplete() throws Exception {
+        require(Part.STATE);
+        Path home = Files.createDirectory(directory.resolve("home"));
+        long acknowledged =
+                KilledChild.start(provider(), "state", home, smallStateFiles()).killAfter(3);
+        new FileLoss(directory)
+                .check(
+                        home,
+                        where -> {
+                            try (StateStore store = openState(where)) {
+                                assertHolds(store, acknowledged);
+                            }
+                        });
     }
 }

@@ -1,0 +1,115 @@
+package io.quorate.backend.file;
+
+import static io.quorate.backend.file.WrongBackends.between;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.Stamp;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider.Part;
+import io.quorate.spi.storage.tck.SimulatedDisk;
+import io.quorate.spi.storage.tck.StorageTesting;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The head marker and the switch to a new segment. */
+class WalHeadTest {
+    private static final Path DIRECTORY = Path.of("/log");
+
+    private final SimulatedDisk disk = new SimulatedDisk();
+
+    @Test
+    void appendWithinASegmentNeedsOneFsync() {
+        try (RaftLog log = open(disk)) {
+            append(log, 10);
+            Path segment = DIRECTORY.resolve(WalSegment.fileName(1));
+            AtomicInteger fsyncs = new AtomicInteger();
+            disk.fail((call, path) -> {
+                // The next segment is prepared on another thread.
+                boolean writer = Thread.currentThread().getName().equals("quorate-log-writer");
+                if (call.forces() && (writer || path.equals(segment))) fsyncs.incrementAndGet();
+            });
+            for (int i = 0; i < 100; i++) append(log, 10);
+            assertEquals(100, fsyncs.get());
+        }
+    }
+
+    @Test
+    void logOfFormatOneOpensAndIsProtectedAfterItsNextAppend() throws IOException {
+        try (RaftLog log = open(disk)) {
+            append(log, 10);
+        }
+        for (Path file : disk.list(DIRECTORY)) if (WalSegment.idOf(file) == 0) disk.delete(file);
+        new Stamp("file", Part.LOG, 1).checkOrWrite(disk, DIRECTORY);
+        try (RaftLog log = open(disk)) {
+            assertEquals(1, log.lastIndex());
+            append(log, 10);
+        }
+        disk.delete(DIRECTORY.resolve(WalSegment.fileName(1)));
+        String message =
+                assertThrows(StorageException.Corruption.class, () -> open(disk)).getMessage();
+        assertTrue(message.contains("the newest segment of the Raft log, is missing"), message);
+    }
+
+    /** On a copy-on-write file system, a write to a preallocated segment can fail partway. */
+    @Test
+    void appendAfterAFailedSegmentSwitchSurvivesARestart() {
+        AtomicBoolean full = new AtomicBoolean();
+        try (RaftLog log = open(failingAfterWrites(full))) {
+            append(log, 10);
+            full.set(true);
+            Exception failed = assertThrows(CompletionException.class, () -> append(log, 2 << 20));
+            assertInstanceOf(StorageException.NoSpace.class, failed.getCause());
+            full.set(false);
+            append(log, 10);
+        }
+        try (RaftLog log = open(disk)) {
+            assertEquals(2, log.lastIndex());
+            assertEquals(10, log.read(2, 3, Long.MAX_VALUE).getFirst().data().length);
+        }
+    }
+
+    /** While {@code full} is set, a write stores its first bytes and then reports a full disk. */
+    private FileIo failingAfterWrites(AtomicBoolean full) {
+        return between(
+                FileIo.class,
+                disk,
+                "open",
+                (_, opening) -> {
+                    FileIo.Channel file = disk.open((Path) opening[0], (FileIo.Mode) opening[1]);
+                    return between(
+                            FileIo.Channel.class,
+                            file,
+                            "write",
+                            (_, writing) -> {
+                                ByteBuffer bytes = (ByteBuffer) writing[0];
+                                if (full.get()) bytes.limit(Math.min(bytes.limit(), 4096));
+                                file.write(bytes, (long) writing[1]);
+                                if (full.get()) throw new FileIo.OutOfSpace("full", null);
+                                return null;
+                            });
+                });
+    }
+
+    private static RaftLog open(FileIo io) {
+        return new FileStorageProvider().openLog(StorageTesting.env(DIRECTORY).on(io));
+    }
+
+    private static void append(RaftLog log, int bytes) {
+        log.append(List.of(new LogEntry(log.lastIndex() + 1, 1, 0, new byte[bytes])), null).join();
+    }
+}

@@ -1,0 +1,40 @@
+package io.quorate.spi.storage.tck;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Copies of a directory tree in memory: the content of each file by its relative path. */
+final class DirectoryImages {
+    private DirectoryImages() {}
+
+    static TreeMap<String, byte[]> image(Path where) throws IOException {
+        TreeMap<String, byte[]> image = new TreeMap<>();
+        try (Stream<Path> files = Files.walk(where)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                image.put(where.relativize(file).toString(), Files.readAllBytes(file));
+            }
+        }
+        return image;
+    }
+
+    /** Writes an image to a new directory below {@code parent}, and returns that directory. */
+    static Path write(Map<String, byte[]> image, Path parent) throws IOException {
+        Path where = Files.createTempDirectory(parent, "trial");
+        for (Map.Entry<String, byte[]> file : image.entrySet()) {
+            Path path = where.resolve(file.getKey());
+            Files.createDirectories(path.getParent());
+            Files.write(path, file.getValue());
+        }
+        return where;
+    }
+
+    static void delete(Path where) throws IOException {
+        try (Stream<Path> files = Files.walk(where)) {
+            for (Path file : files.sorted((a, b) -> b.compareTo(a)).toList()) Files.delete(file);
+        }
+    }
+}
