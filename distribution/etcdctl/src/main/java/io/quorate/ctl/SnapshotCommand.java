@@ -8,6 +8,7 @@ import io.quorate.api.proto.SnapshotRequest;
 import io.quorate.api.proto.SnapshotResponse;
 import io.quorate.api.text.ByteSizes;
 import io.quorate.api.text.Bytes;
+import io.quorate.api.text.DurableFiles;
 import io.quorate.api.text.GoText;
 import io.quorate.cli.Command;
 import io.quorate.cli.Exit;
@@ -20,7 +21,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
@@ -139,11 +139,7 @@ final class SnapshotCommand {
     private void save(Cluster cluster) {
         try {
             download(cluster);
-            Files.move(
-                    part,
-                    file,
-                    StandardCopyOption.ATOMIC_MOVE,
-                    StandardCopyOption.REPLACE_EXISTING);
+            DurableFiles.publish(part, file);
         } catch (IOException e) {
             throw failed("could not write snapshot: " + Bytes.ofText(String.valueOf(e)));
         } finally {
@@ -183,7 +179,6 @@ final class SnapshotCommand {
                 copy(cluster, pieces, channel);
             }
             check();
-            channel.force(true);
             print(
                     log("fetched snapshot")
                             .with("endpoint", session.endpoints().getFirst())

@@ -10,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
+import java.util.concurrent.CompletionException;
 
 /** What goes wrong offline, as the messages and exit codes of the tool. */
 final class Failures {
@@ -39,6 +40,9 @@ final class Failures {
             throw Etcdutl.failure(e.error().text().replaceFirst("^etcdserver: ", ""));
         } catch (StorageException | ConfigException e) {
             throw Etcdutl.failure(e.getMessage());
+        } catch (CompletionException e) {
+            if (!(e.getCause() instanceof StorageException cause)) throw e;
+            throw Etcdutl.failure(cause.getMessage());
         }
     }
 

@@ -1,20 +1,30 @@
 package io.quorate.packager;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.quorate.api.text.DurableFiles;
+
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
  * Makes the formats of one distribution. They all come from one folder that grows: jars and
- * plugins, then the Java runtime, then the start-up caches. Results appear when all are made.
+ * plugins, then the Java runtime, then the start-up caches. Results appear when all are made, each
+ * atomically, and {@code SHA256SUMS} last: where it exists, the files that it lists are complete.
  */
 final class Packager {
+    private static final String WORK_PREFIX = ".pack";
+    private static final String WORK_LOCK = ".lock";
+
     private final Path base;
     private final Recipe recipe;
     private final Consumer<String> notes;
@@ -30,13 +40,28 @@ final class Packager {
     }
 
     void make(Set<Format> formats, Path into) throws IOException {
-        Path work = Files.createTempDirectory(Files.createDirectories(into).toRealPath(), ".pack");
-        try {
+        DurableFiles.createDirectories(into);
+        deleteAbandonedWork(into);
+        Path work = Files.createTempDirectory(into.toRealPath(), WORK_PREFIX);
+        try (FileChannel lock = FileChannel.open(work.resolve(WORK_LOCK), CREATE, WRITE)) {
+            lock.lock();
             Stage stage = new Stage(recipe, work);
             build(formats, stage);
             publish(stage.results(), into);
         } finally {
-            Trees.delete(work);
+            DurableFiles.deleteTree(work);
+        }
+    }
+
+    /** Deletes the work directories of killed runs. A live run holds the lock of its own. */
+    private static void deleteAbandonedWork(Path into) throws IOException {
+        for (Path work : Trees.list(into)) {
+            if (!work.getFileName().toString().matches(Pattern.quote(WORK_PREFIX) + "[0-9]+")) {
+                continue;
+            }
+            try (FileChannel lock = FileChannel.open(work.resolve(WORK_LOCK), CREATE, WRITE)) {
+                if (lock.tryLock() != null) DurableFiles.deleteTree(work);
+            }
         }
     }
 
@@ -77,13 +102,15 @@ final class Packager {
     }
 
     private void publish(Path results, Path into) throws IOException {
-        List<String> sums = new ArrayList<>();
+        Path sumsFile = into.resolve("SHA256SUMS");
+        if (Files.deleteIfExists(sumsFile)) DurableFiles.syncDirectory(into);
+        StringBuilder sums = new StringBuilder();
         for (Path result : Trees.list(results)) {
             Path target = into.resolve(result.getFileName());
-            sums.add(Trees.sha256(result) + "  " + result.getFileName());
-            Files.move(result, target, StandardCopyOption.REPLACE_EXISTING);
+            sums.append(Trees.sha256(result) + "  " + result.getFileName() + "\n");
+            DurableFiles.publish(result, target);
             notes.accept("made " + target);
         }
-        Files.write(into.resolve("SHA256SUMS"), sums);
+        DurableFiles.write(sumsFile, sums.toString().getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -1,5 +1,6 @@
 package io.quorate.plugins;
 
+import io.quorate.api.text.DurableFiles;
 import io.quorate.engine.server.PluginRegistry;
 import io.quorate.engine.server.PluginRegistry.Listed;
 
@@ -13,7 +14,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -59,7 +59,7 @@ final class PluginFolders {
      * @throws io.quorate.api.listener.ConfigException for jars that are no plugin for this server
      */
     Installed install(Source source, String nameOrEmpty) throws IOException {
-        Files.createDirectories(directory);
+        DurableFiles.createDirectories(directory);
         try (Change change = new Change()) {
             Path stage = Files.createDirectories(change.coming().resolve("plugin"));
             source.fetch(stage);
@@ -73,9 +73,7 @@ final class PluginFolders {
             }
             refuseTwins(plugins);
             Checksums.write(stage);
-            force(stage);
-            Files.move(stage, target, StandardCopyOption.ATOMIC_MOVE);
-            force(directory);
+            DurableFiles.publish(stage, target);
             return new Installed(target, plugins, signers);
         }
     }
@@ -111,7 +109,7 @@ final class PluginFolders {
         Path folder = existing(name);
         try (Change change = new Change()) {
             Files.move(folder, change.going().resolve(name), StandardCopyOption.ATOMIC_MOVE);
-            force(directory);
+            DurableFiles.syncDirectory(directory);
         }
     }
 
@@ -135,28 +133,6 @@ final class PluginFolders {
         if (name.matches("[A-Za-z0-9][A-Za-z0-9._-]*")) return directory.resolve(name);
         throw new IOException(
                 "\"" + name + "\" is no name for a folder; use letters, digits and dashes");
-    }
-
-    /** Makes what is in a folder durable, and the folder itself. */
-    private static void force(Path folder) throws IOException {
-        try (Stream<Path> files = Files.list(folder)) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) forceOne(file);
-        }
-        forceOne(folder);
-    }
-
-    private static void forceOne(Path path) throws IOException {
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
-    }
-
-    private static void delete(Path tree) throws IOException {
-        if (!Files.exists(tree)) return;
-        try (Stream<Path> paths = Files.walk(tree)) {
-            List<Path> deepestFirst = paths.collect(Collectors.toList()).reversed();
-            for (Path path : deepestFirst) Files.delete(path);
-        }
     }
 
     /** One change at a time, also among processes. */
@@ -185,8 +161,8 @@ final class PluginFolders {
         }
 
         private void clear() throws IOException {
-            delete(coming());
-            delete(going());
+            DurableFiles.deleteTree(coming());
+            DurableFiles.deleteTree(going());
         }
 
         @Override

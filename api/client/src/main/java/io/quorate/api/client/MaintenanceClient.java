@@ -13,12 +13,12 @@ import io.quorate.api.proto.SnapshotRequest;
 import io.quorate.api.proto.SnapshotResponse;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.StatusResponse;
+import io.quorate.api.text.DurableFiles;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 
@@ -102,9 +102,8 @@ public final class MaintenanceClient {
                                     StandardOpenOption.WRITE);
                     ResponseStream<SnapshotResponse> pieces = snapshot()) {
                 size = SnapshotCopy.copy(pieces, out);
-                out.force(true);
             }
-            Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+            DurableFiles.publish(part, file);
             return size;
         } finally {
             Files.deleteIfExists(part);

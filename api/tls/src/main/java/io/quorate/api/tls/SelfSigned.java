@@ -3,6 +3,8 @@ package io.quorate.api.tls;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.text.DurableFiles;
+
 import java.io.IOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
@@ -52,7 +54,8 @@ public final class SelfSigned {
 
     /**
      * The pair {@code cert.pem} and {@code key.pem} of a folder. One that is there is used as it
-     * is, even when it has run out; else it is made.
+     * is, even when it has run out; else it is made. An interrupted call leaves no certificate, so
+     * the next one makes a new pair.
      *
      * @param hosts names and addresses, IPv6 without brackets
      * @param years how long a new one is valid
@@ -67,8 +70,10 @@ public final class SelfSigned {
         }
         Path absolute = folder.toAbsolutePath();
         Pair pair = new Pair(absolute.resolve("cert.pem"), absolute.resolve("key.pem"));
-        if (Files.exists(pair.certificate()) && Files.exists(pair.key())) return pair;
-        Files.createDirectories(absolute, attribute("rwx------"));
+        if (hasContent(pair.certificate()) && hasContent(pair.key())) return pair;
+        DurableFiles.createDirectories(absolute, attribute("rwx------"));
+        // The certificate is written last, and an old one must never meet the new key.
+        if (Files.deleteIfExists(pair.certificate())) DurableFiles.syncDirectory(absolute);
         ZonedDateTime start = ZonedDateTime.now();
         ZonedDateTime end = start.plus(YEAR.multipliedBy(years));
         LOG.log(
@@ -79,17 +84,19 @@ public final class SelfSigned {
         generator.initialize(new ECGenParameterSpec("secp521r1"));
         KeyPair keys = generator.generateKeyPair();
         byte[] certificate = certificate(keys, hosts, start, end);
+        write(pair.key(), "rw-------", Pem.block("EC PRIVATE KEY", sec1(keys)));
         write(pair.certificate(), "rw-r--r--", Pem.block("CERTIFICATE", certificate));
         LOG.log(INFO, "created cert file", Map.of("path", pair.certificate().toString()));
-        write(pair.key(), "rw-------", Pem.block("EC PRIVATE KEY", sec1(keys)));
         LOG.log(INFO, "created key file", Map.of("path", pair.key().toString()));
         return pair;
     }
 
     private static void write(Path file, String permissions, String text) throws IOException {
-        Files.deleteIfExists(file);
-        Files.createFile(file, attribute(permissions));
-        Files.writeString(file, text, StandardCharsets.US_ASCII);
+        DurableFiles.write(file, text.getBytes(StandardCharsets.US_ASCII), attribute(permissions));
+    }
+
+    private static boolean hasContent(Path file) throws IOException {
+        return Files.exists(file) && Files.size(file) > 0;
     }
 
     private static FileAttribute<?> attribute(String permissions) {

@@ -150,7 +150,11 @@ final class WalRecovery {
             try (FileIo.Channel file = io.open(path, FileIo.Mode.READ)) {
                 problem =
                         file.size() < head.segmentBytes()
-                                ? "is truncated to " + file.size() + " of " + head.segmentBytes() + " bytes"
+                                ? "is truncated to "
+                                        + file.size()
+                                        + " of "
+                                        + head.segmentBytes()
+                                        + " bytes"
                                 : "is damaged at offset 0";
             }
         }

@@ -163,7 +163,8 @@ final class CheckedFiles implements DataReader, DataWriter {
         for (Map.Entry<Long, PartFile> file : files.entrySet()) {
             if (file.getValue().isTruncated()) throw corrupt(path(file.getKey()) + " is truncated");
         }
-        throw corrupt(directory + " is missing " + (mark.fullFiles() - found) + " of its .xd files");
+        throw corrupt(
+                directory + " is missing " + (mark.fullFiles() - found) + " of its .xd files");
     }
 
     private int fullFilesBefore(long address) {

@@ -59,8 +59,8 @@ record Mark(long sequence, long fileBytes, int pageBytes, long high, int tailCrc
     /**
      * The latest mark of a file.
      *
-     * @throws StorageException.Corruption when there is none, or when the file is truncated and
-     *     may have lost the latest
+     * @throws StorageException.Corruption when there is none, or when the file is truncated and may
+     *     have lost the latest
      */
     static Mark read(FileIo.Channel channel, Path path) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES);

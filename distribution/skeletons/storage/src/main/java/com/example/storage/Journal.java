@@ -16,7 +16,8 @@ import java.util.OptionalLong;
  * has changed. A file is written as a draft, forced, and only then given its name; so after a crash
  * it is whole or not there, and a bad checksum always means damage. It counts once an empty marker
  * file, {@code N.head}, is renamed to its number, so the loss of the newest file is detected too.
- * Every access goes through {@link FileIo}, where the kit injects its faults. For one thread, but for {@link #bytes}.
+ * Every access goes through {@link FileIo}, where the kit injects its faults. For one thread, but
+ * for {@link #bytes}.
  */
 final class Journal {
     private static final String BASE = ".base";

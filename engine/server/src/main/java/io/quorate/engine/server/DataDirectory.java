@@ -1,6 +1,7 @@
 package io.quorate.engine.server;
 
 import io.quorate.api.listener.ConfigException;
+import io.quorate.api.text.DurableFiles;
 import io.quorate.api.text.LogFields;
 import io.quorate.api.text.MemberUrl;
 
@@ -12,7 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
@@ -27,8 +28,11 @@ import java.util.stream.Stream;
  */
 final class DataDirectory {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
-    private static final Set<PosixFilePermission> OWNER_ONLY =
-            PosixFilePermissions.fromString("rwx------");
+
+    /** Permissions of every directory that holds data. */
+    static final FileAttribute<?> OWNER_ONLY =
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
+
     private static final String MEMBER = "member";
     private static final String PROXY = "proxy";
 
@@ -57,6 +61,7 @@ final class DataDirectory {
     static DataDirectory inspect(ServerConfig config) {
         Path dataDir = config.dataDir();
         Set<String> names = names(dataDir);
+        requireComplete(dataDir);
         boolean member = names.contains(MEMBER);
         for (String name : names) {
             if (name.equals(MEMBER) || name.equals(PROXY)) continue;
@@ -107,8 +112,7 @@ final class DataDirectory {
                 if (Files.isDirectory(folder)) {
                     warnOfPermissions(folder);
                 } else {
-                    Files.createDirectories(
-                            folder, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
+                    DurableFiles.createDirectories(folder, OWNER_ONLY);
                 }
             } catch (IOException e) {
                 throw new ConfigException(
@@ -167,9 +171,10 @@ final class DataDirectory {
     /**
      * For tools that need no configuration.
      *
-     * @throws ConfigException for a data directory of etcd's own
+     * @throws ConfigException for a data directory of etcd's own, or an incomplete one
      */
     static void requireOurs(Path dataDir) {
+        requireComplete(dataDir);
         if (!isOfEtcd(dataDir.resolve(MEMBER))) return;
         throw new ConfigException(
                 dataDir
@@ -179,10 +184,28 @@ final class DataDirectory {
                         + " --data-dir NEW\"");
     }
 
+    private static void requireComplete(Path dataDir) {
+        if (!StagedDataDirectory.isIncomplete(dataDir)) return;
+        throw new ConfigException(
+                dataDir
+                        + " is incomplete: the \"snapshot restore\", \"migrate --into\" or \"backup\""
+                        + " that writes it has failed, was interrupted, or is still running; run"
+                        + " that command again, or remove "
+                        + dataDir.resolve(StagedDataDirectory.STAGING)
+                        + " to start without its data");
+    }
+
     /** Whether a member directory has the folders of etcd's own. */
     private static boolean isOfEtcd(Path memberDir) {
         Set<String> names = names(memberDir);
         return names.contains("snap") || names.contains("wal");
+    }
+
+    /** Returns the names in a directory, without the {@code lost+found} of a mount point. */
+    static Set<String> contents(Path directory) {
+        Set<String> names = new TreeSet<>(names(directory));
+        names.remove("lost+found");
+        return names;
     }
 
     /** The names in a folder, none for a folder that is not there. */

@@ -36,6 +36,8 @@ import java.util.UUID;
  *
  * <p>All that is in the log is taken, whether the others have it or not: what was acknowledged is
  * in it if this member was part of the majority that took it.
+ *
+ * <p>The copy appears atomically; until then no member starts on the new directory.
  */
 public final class MemberBackup {
     /** What belongs to the keys of the v2 API. */
@@ -98,28 +100,16 @@ public final class MemberBackup {
     }
 
     private Result run() throws IOException {
-        Path logDir = request.backupWalDir.orElseGet(() -> ServerConfig.logDir(request.backupDir));
-        Path stateDir = ServerConfig.stateDir(request.backupDir);
-        for (Path taken : List.of(request.backupDir, logDir)) {
-            if (!DataDirectory.names(taken).isEmpty()) {
-                throw new ConfigException(
-                        taken + " is not empty; name a directory that is, or is not there yet");
+        try (var target = StagedDataDirectory.claim(request.backupDir, request.backupWalDir);
+                var from = StoppedMember.open(stores, request.dataDir, request.walDir)) {
+            DataDirectory staged = target.begin();
+            Result copied;
+            try (RaftLog log = stores.openLog(from.logPlugin(), staged.log());
+                    StateStore state = stores.openState(from.statePlugin(), staged.state())) {
+                copied = copy(from, state, log);
             }
-        }
-        try (StoppedMember from = StoppedMember.open(stores, request.dataDir, request.walDir)) {
-            DataDirectory.ofNewMember(request.backupDir, logDir, stateDir).create();
-            boolean written = false;
-            try (StateStore state = stores.openState(from.statePlugin(), stateDir);
-                    RaftLog log = stores.openLog(from.logPlugin(), logDir)) {
-                Result copied = copy(from, state, log);
-                written = true;
-                return copied;
-            } finally {
-                if (!written) {
-                    SnapshotRestore.delete(logDir);
-                    SnapshotRestore.delete(request.backupDir.resolve("member"));
-                }
-            }
+            target.commit();
+            return copied;
         }
     }
 

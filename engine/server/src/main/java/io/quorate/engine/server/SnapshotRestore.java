@@ -35,22 +35,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Makes the data directory of a member of a new cluster from a snapshot file (UT-03 to UT-05), with
  * any storage plugin. Each member of the new cluster is made so from the same file.
  *
- * <p>Everything is checked before anything is written: configuration, directories, the digest of
- * the file, every page and row of it. What fails later, such as a full disk, takes away again what
- * was written.
+ * <p>Everything is checked before any data is written: configuration, directories, the digest of
+ * the file, every page and row of it. The result appears atomically. After a later failure, such as
+ * a full disk or a kill, no member starts on the directory until the restore is repeated.
  */
 public final class SnapshotRestore {
     /** Where a member of a cluster of its own is, unless it is told. */
@@ -69,13 +67,9 @@ public final class SnapshotRestore {
     private final Path logDir;
     private final Path stateDir;
 
-    /** Whether the log has a directory outside of the data directory. */
-    private final boolean ownLogDir;
-
     private SnapshotRestore(Request request, BiConsumer<String, Map<String, Object>> log) {
         this.request = request;
         this.log = log;
-        this.ownLogDir = request.walDir.isPresent();
         this.logDir = request.walDir.orElseGet(() -> ServerConfig.logDir(request.dataDir));
         this.stateDir = ServerConfig.stateDir(request.dataDir);
     }
@@ -134,20 +128,24 @@ public final class SnapshotRestore {
         List<Member> members = members(cluster);
         checkDirectories();
         PluginRegistry plugins = plugins();
-        if (EtcdDirectory.is(request.snapshot)) {
-            restoreDirectory(plugins, members);
-            return;
-        }
-        try (BoltFile file = BoltFile.open(request.snapshot)) {
-            checkDigest(file);
-            restore(plugins, file, members, Optional.empty(), List.of());
+        try (var target = StagedDataDirectory.claim(request.dataDir, request.walDir)) {
+            if (EtcdDirectory.is(request.snapshot)) {
+                restoreDirectory(plugins, target, members);
+                return;
+            }
+            try (BoltFile file = BoltFile.open(request.snapshot)) {
+                checkDigest(file);
+                restore(plugins, target, file, members, Optional.empty(), List.of());
+            }
         }
     }
 
     /**
      * Takes what an etcd had that was stopped: the keys of both APIs, and what its log has more.
      */
-    private void restoreDirectory(PluginRegistry plugins, List<Member> members) throws IOException {
+    private void restoreDirectory(
+            PluginRegistry plugins, StagedDataDirectory target, List<Member> members)
+            throws IOException {
         Path store = request.snapshot.resolve("member").resolve("snap").resolve("db");
         boolean hasStore = Files.exists(store);
         Path opened = hasStore ? store : emptyStore();
@@ -157,7 +155,13 @@ public final class SnapshotRestore {
                             request.snapshot,
                             hasStore ? OptionalLong.of(lastEntry(file)) : OptionalLong.empty());
             directory.remarks().forEach(this::tell);
-            restore(plugins, file, members, Optional.of(directory.tree()), directory.requests());
+            restore(
+                    plugins,
+                    target,
+                    file,
+                    members,
+                    Optional.of(directory.tree()),
+                    directory.requests());
         } finally {
             if (!hasStore) Files.delete(opened);
         }
@@ -187,6 +191,7 @@ public final class SnapshotRestore {
 
     private void restore(
             PluginRegistry plugins,
+            StagedDataDirectory target,
             BoltFile file,
             List<Member> members,
             Optional<Tree> tree,
@@ -195,7 +200,8 @@ public final class SnapshotRestore {
         SnapshotStatus status = SnapshotStatus.of(file);
         tell("restoring snapshot");
         StateRestore content = new StateRestore(file, members, newest(status), tree);
-        write(plugins, content, members, requests);
+        store(plugins, target.begin(), content, members, requests);
+        target.commit();
         tell("restored snapshot");
     }
 
@@ -234,19 +240,22 @@ public final class SnapshotRestore {
     // ---- checks
 
     private void checkDirectories() {
-        if (Files.exists(request.dataDir) && !isEmptyFolder(request.dataDir)) {
+        if (!isDataDirAvailable()) {
             throw new ConfigException(
                     "data-dir \"" + request.dataDir + "\" not empty or could not be read");
         }
-        if (ownLogDir && Files.exists(logDir)) {
+        boolean repeated = StagedDataDirectory.isIncomplete(request.dataDir);
+        if (request.walDir.isPresent() && Files.exists(logDir) && !repeated) {
             throw new ConfigException("wal-dir \"" + logDir + "\" exists");
         }
     }
 
-    private static boolean isEmptyFolder(Path folder) {
-        try (Stream<Path> entries = Files.list(folder)) {
-            return entries.findAny().isEmpty();
-        } catch (IOException e) {
+    private boolean isDataDirAvailable() {
+        // Whatever else is wrong with a repeated restore is reported when the target is claimed.
+        if (StagedDataDirectory.isIncomplete(request.dataDir)) return true;
+        try {
+            return StagedDataDirectory.occupied(request.dataDir, Optional.empty()).isEmpty();
+        } catch (ConfigException unreadable) {
             return false;
         }
     }
@@ -297,31 +306,15 @@ public final class SnapshotRestore {
 
     // ---- writing
 
-    private void write(
-            PluginRegistry plugins,
-            StateRestore content,
-            List<Member> members,
-            List<byte[]> requests)
-            throws IOException {
-        boolean existed = Files.exists(request.dataDir);
-        boolean written = false;
-        try {
-            store(plugins, content, members, requests);
-            written = true;
-        } finally {
-            if (!written) takeAway(existed);
-        }
-    }
-
     /**
      * @param requests what the members have still to do, as data of log entries
      */
     private void store(
             PluginRegistry plugins,
+            DataDirectory directory,
             StateRestore content,
             List<Member> members,
             List<byte[]> requests) {
-        DataDirectory directory = DataDirectory.ofNewMember(request.dataDir, logDir, stateDir);
         try (Stores stores =
                         Stores.open(
                                 request.storage,
@@ -333,8 +326,6 @@ public final class SnapshotRestore {
                 RaftLog log = stores.log()) {
             long index = members.size();
             long last = index + requests.size();
-            // The log first: a state that is missing behind it is noticed at the start, while a
-            // log that is missing before an empty state would look like a new member.
             log.initialize(identity(members));
             log.append(List.of(), new HardState(FIRST_TERM, 0, 0)).join();
             log.reset(index, FIRST_TERM);
@@ -365,19 +356,6 @@ public final class SnapshotRestore {
                         .orElseThrow();
         return new Identity(
                 MemberIds.cluster(members.stream().map(Member::id).toList()), self.id());
-    }
-
-    private void takeAway(boolean dataDirExisted) throws IOException {
-        if (ownLogDir) delete(logDir);
-        delete(dataDirExisted ? request.dataDir.resolve("member") : request.dataDir);
-    }
-
-    /** Removes a folder with all that is in it, if it is there. */
-    static void delete(Path tree) throws IOException {
-        if (!Files.exists(tree)) return;
-        try (Stream<Path> all = Files.walk(tree)) {
-            for (Path path : all.sorted(Comparator.reverseOrder()).toList()) Files.delete(path);
-        }
     }
 
     private void tell(String message) {

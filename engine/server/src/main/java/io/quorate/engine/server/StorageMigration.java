@@ -27,7 +27,8 @@ import java.util.concurrent.CompletionException;
 /**
  * Copies the storage of a member that is not running into another data directory, held by other
  * plugins. The old directory keeps its content. When all is durable the copy is opened anew and
- * read back; both sides must have the same digest of every row and entry.
+ * read back; both sides must have the same digest of every row and entry. Only then does it appear,
+ * atomically; until then no member starts on the new directory.
  */
 public final class StorageMigration {
     /** Payload of the log that is in the heap at a time. */
@@ -83,20 +84,18 @@ public final class StorageMigration {
     private Result run() throws IOException {
         Path fromLog = request.fromWalDir.orElseGet(() -> ServerConfig.logDir(request.from));
         Path fromState = ServerConfig.stateDir(request.from);
+        DataDirectory.requireOurs(request.from);
         Found oldLog = stores.writer(fromLog, Part.LOG);
         Found oldState = stores.writer(fromState, Part.STATE);
         Found newLog = stores.durable(request.to.log(), Part.LOG);
         Found newState = stores.durable(request.to.state(), Part.STATE);
-        if (!DataDirectory.names(request.into).isEmpty()) {
-            throw new ConfigException(
-                    request.into + " is not empty; name a directory that is, or is not there yet");
-        }
-        Path toLog = ServerConfig.logDir(request.into);
-        Path toState = ServerConfig.stateDir(request.into);
         // Both halves of the old member stay locked until the end, so that it cannot start.
-        try (RaftLog log = stores.openLog(oldLog, fromLog);
+        try (var target = StagedDataDirectory.claim(request.into, Optional.empty());
+                RaftLog log = stores.openLog(oldLog, fromLog);
                 StateStore state = stores.openState(oldState, fromState)) {
-            DataDirectory.ofNewMember(request.into, toLog, toState).create();
+            DataDirectory staged = target.begin();
+            Path toLog = staged.log();
+            Path toState = staged.state();
             Digest logDigest;
             Digest stateDigest;
             try (RaftLog copy = stores.openLog(newLog, toLog)) {
@@ -112,6 +111,7 @@ public final class StorageMigration {
                 copy.verify();
                 requireSame("state", stateDigest, digest(copy));
             }
+            target.commit();
             return new Result(stateDigest.count, logDigest.count, stateDigest.text, logDigest.text);
         }
     }
@@ -119,7 +119,7 @@ public final class StorageMigration {
     private static void requireSame(String half, Digest written, Digest found) {
         if (written.equals(found)) return;
         throw new StorageException.Corruption(
-                "the copy of the %s has %d items of digest %s, and should have %d of digest %s; remove it, check the disk, and copy again"
+                "the copy of the %s has %d items of digest %s, and should have %d of digest %s; check the disk, and copy again"
                         .formatted(half, found.count, found.text, written.count, written.text),
                 null);
     }

@@ -50,6 +50,9 @@ final class Stores implements AutoCloseable {
      * Opens both halves, side by side, and waits for a directory that another process still holds
      * (DD-08).
      *
+     * <p>A new state is created only after the log is open and known to be unused. Therefore no
+     * crash leaves a state without a log, or a used log without a state, and both are rejected.
+     *
      * @param timings receives what backends time
      * @param failures receives what backends find outside a call
      * @throws ConfigException for a plugin that is not there, a setting that it refuses, and its
@@ -67,6 +70,11 @@ final class Stores implements AutoCloseable {
         refuseSettingsOfOthers(config, plugins);
         checkVolatile(logPlugin, Part.LOG, directory.log());
         checkVolatile(statePlugin, Part.STATE, directory.state());
+        boolean newState = isMissing(statePlugin, directory.state());
+        boolean hasState = !DataDirectory.contents(directory.state()).isEmpty();
+        if (hasState && isMissing(logPlugin, directory.log())) {
+            throw missingHalf(Part.LOG, directory.log(), directory.state());
+        }
         directory.create();
         ExecutorService background =
                 Executors.newCachedThreadPool(
@@ -85,14 +93,19 @@ final class Stores implements AutoCloseable {
                         background,
                         timings,
                         failures);
+        CompletableFuture<Void> mayOpenState = new CompletableFuture<>();
         CompletableFuture<StateStore> state =
-                CompletableFuture.supplyAsync(
-                        () -> unlocked(directory.state(), () -> statePlugin.openState(stateEnv)),
+                mayOpenState.thenApplyAsync(
+                        _ -> unlocked(directory.state(), () -> statePlugin.openState(stateEnv)),
                         background);
+        if (!newState) mayOpenState.complete(null);
         RaftLog log;
         try {
             log = unlocked(directory.log(), () -> logPlugin.openLog(logEnv));
+            if (newState) requireUnusedLog(log, statePlugin, directory);
+            mayOpenState.complete(null);
         } catch (RuntimeException | Error e) {
+            mayOpenState.completeExceptionally(e);
             state.handle((store, failure) -> close(store)).join();
             background.shutdown();
             throw e;
@@ -107,6 +120,34 @@ final class Stores implements AutoCloseable {
             background.shutdown();
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
         }
+    }
+
+    /** Returns whether a durable plugin has no stamp in its directory. */
+    private static boolean isMissing(Found plugin, Path directory) {
+        try {
+            return plugin.provider().capabilities().durable()
+                    && Stamp.find(new NioFileIo(), directory).isEmpty();
+        } catch (IOException e) {
+            throw StorageException.of("cannot read the stamp of " + directory, e);
+        }
+    }
+
+    /** Closes the log and throws if it has been used although there is no state. */
+    private static void requireUnusedLog(RaftLog log, Found statePlugin, DataDirectory directory) {
+        if (log.lastIndex() == 0 && log.hardState().equals(HardState.EMPTY)) return;
+        // Another process may have created the state while this one waited for the log's lock.
+        if (!isMissing(statePlugin, directory.state())) return;
+        log.close();
+        throw missingHalf(Part.STATE, directory.state(), directory.log());
+    }
+
+    private static StorageException missingHalf(Part part, Path missing, Path other) {
+        return new StorageException.Corruption(
+                ("the %s of this member is missing: %s has no STAMP file, but %s has data; check"
+                                + " --data-dir and --wal-dir and that their volumes are mounted, or"
+                                + " restore this member from its peers or from a backup")
+                        .formatted(part == Part.LOG ? "Raft log" : "state", missing, other),
+                null);
     }
 
     RaftLog log() {

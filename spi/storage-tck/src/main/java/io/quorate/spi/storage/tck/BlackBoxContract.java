@@ -2,6 +2,7 @@ package io.quorate.spi.storage.tck;
 
 import static io.quorate.spi.storage.tck.DirectoryImages.delete;
 import static io.quorate.spi.storage.tck.DirectoryImages.image;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
