@@ -22,6 +22,7 @@
     <module>api/json</module>
     <module>api/grpc</module>
     <module>api/tls</module>
+    <module>api/http-client</module>
     <module>api/listener</module>
     <module>api/gateway</module>
     <module>api/rest</module>
@@ -85,6 +86,7 @@
     <htm.version>3.1.1</htm.version>
     <uplot.version>1.6.30</uplot.version>
     <selenium.version>4.53.0</selenium.version>
+    <httpcore.version>5.4.4</httpcore.version>
     <snakeyaml.version>3.2</snakeyaml.version>
     <spring.security.version>7.1.1</spring.security.version>
     <hazelcast.version>5.7.0</hazelcast.version>
@@ -285,6 +287,11 @@
         <version>${spring.security.version}</version>
       </dependency>
       <dependency>
+        <groupId>org.apache.httpcomponents.core5</groupId>
+        <artifactId>httpcore5</artifactId>
+        <version>${httpcore.version}</version>
+      </dependency>
+      <dependency>
         <groupId>org.snakeyaml</groupId>
         <artifactId>snakeyaml-engine</artifactId>
         <version>${snakeyaml.version}</version>
@@ -448,6 +455,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-api-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-api-http-client</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

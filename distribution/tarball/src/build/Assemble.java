@@ -156,6 +156,7 @@ public final class Assemble {
                             Map.entry("slf4j", "MIT"),
                             Map.entry("jspecify", "Apache-2.0"),
                             Map.entry("jsr305", "BSD-3-Clause"),
+                            Map.entry("httpcore5", "Apache-2.0"),
                             Map.entry("snakeyaml", "Apache-2.0"),
                             Map.entry("spring", "Apache-2.0"),
                             Map.entry("jakarta.inject", "Apache-2.0")));

@@ -1,9 +1,9 @@
 /** Founders that meet at a token in a running cluster. */
 module io.quorate.discovery.token {
     requires io.quorate.api.client;
+    requires io.quorate.api.http;
     requires io.quorate.api.text;
     requires io.quorate.spi.discovery;
-    requires java.net.http;
 
     provides io.quorate.spi.discovery.DiscoveryProvider with
             io.quorate.discovery.token.TokenDiscoveryProvider,

@@ -2,6 +2,7 @@
 module io.quorate.ctl {
     requires io.quorate.api.client;
     requires io.quorate.api.dns;
+    requires io.quorate.api.http;
     requires io.quorate.api.json;
     requires io.quorate.api.tls;
     requires io.quorate.cli;

@@ -4,6 +4,7 @@ module io.quorate.proxy {
     requires transitive io.quorate.api.listener;
     requires transitive io.quorate.cli;
     requires io.quorate.api.dns;
+    requires io.quorate.api.http;
     requires io.quorate.api.text;
     requires io.quorate.engine.metrics;
 

@@ -6,9 +6,9 @@ module io.quorate.engine.node {
     requires transitive io.quorate.engine.metrics;
     requires transitive io.quorate.spi.storage;
     requires transitive io.quorate.spi.transport;
+    requires io.quorate.api.http;
     requires io.quorate.api.proto;
     requires io.quorate.api.text;
-    requires io.quorate.api.tls;
 
     exports io.quorate.engine.node;
 }

@@ -10,6 +10,7 @@ module io.quorate.engine.server {
     requires jdk.unsupported;
     requires io.quorate.api.gateway;
     requires io.quorate.api.grpc;
+    requires io.quorate.api.http;
     requires transitive io.quorate.api.text;
     requires transitive io.quorate.discovery.service;
     requires io.quorate.engine.bolt;

@@ -1,5 +1,10 @@
 package io.quorate.ctl;
 
+import io.quorate.api.text.BadValue;
+import io.quorate.api.http.TlsLayer;
+import io.quorate.api.http.Request;
+import io.quorate.api.http.HttpUrl;
+import io.quorate.api.http.HttpClient;
 import com.google.protobuf.ByteString;
 
 import io.grpc.StatusRuntimeException;
@@ -25,11 +30,7 @@ import io.quorate.cli.Invocation;
 import io.quorate.cli.Terminal;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.HttpURLConnection;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +43,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-import javax.net.ssl.HttpsURLConnection;
 
 /** {@code check perf} and {@code check datascale} (CT-56, CT-57). */
 final class CheckCommands {
@@ -432,7 +432,7 @@ final class CheckCommands {
             Optional<Double> bytes = readMemory(session, endpoint);
             if (bytes.isPresent()) return bytes.get();
             session.terminal().line("could not find: " + MEMORY);
-        } catch (IOException | GeneralSecurityException e) {
+        } catch (IOException | BadValue e) {
             session.terminal().line("fetch error: " + Bytes.ofText(String.valueOf(e.getMessage())));
         }
         session.terminal()
@@ -441,24 +441,22 @@ final class CheckCommands {
     }
 
     private static Optional<Double> readMemory(Session session, String endpoint)
-            throws IOException, GeneralSecurityException {
+            throws IOException {
         String base = endpoint.contains("://") ? endpoint : "http://" + endpoint;
-        var connection =
-                (HttpURLConnection)
-                        URI.create(Bytes.toText(base) + "/metrics").toURL().openConnection();
-        Optional<Tls> tls = session.config().tls();
-        if (connection instanceof HttpsURLConnection secure && tls.isPresent()) {
-            secure.setSSLSocketFactory(tls.get().context().getSocketFactory());
-            if (tls.get().insecureSkipVerify()) secure.setHostnameVerifier((host, any) -> true);
-        }
-        try (InputStream body = connection.getInputStream()) {
-            return new String(body.readAllBytes(), StandardCharsets.UTF_8)
+        HttpUrl url = HttpUrl.parse(Bytes.toText(base));
+        TlsLayer tls =
+                session.config()
+                        .tls()
+                        .map(files -> TlsLayer.of(files::context, files.serverName()))
+                        .orElse(TlsLayer.DEFAULT);
+        Duration timeout = Duration.ofSeconds(30);
+        try (var client = new HttpClient(tls, timeout, 1)) {
+            return client.send(url.origin(), Request.of("GET", url.resolve("/metrics"), timeout))
+                    .text()
                     .lines()
                     .filter(line -> line.startsWith(MEMORY))
                     .findFirst()
                     .map(line -> Double.parseDouble(line.substring(MEMORY.length()).strip()));
-        } finally {
-            connection.disconnect();
         }
     }
 }

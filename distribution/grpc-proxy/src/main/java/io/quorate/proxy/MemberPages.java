@@ -1,24 +1,26 @@
 package io.quorate.proxy;
 
+import io.quorate.api.text.BadValue;
+import java.time.Duration;
+import io.quorate.api.http.TlsLayer;
+import io.quorate.api.http.Response;
+import io.quorate.api.http.Request;
+import io.quorate.api.http.HttpUrl;
+import io.quorate.api.http.HttpClient;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.Tls;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.HttpURLConnection;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-import javax.net.ssl.HttpsURLConnection;
 
 /** Pages of plain HTTP that members serve. Any thread. */
 final class MemberPages {
-    private static final int TIMEOUT_MILLIS = 5000;
+    private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
     private final Client client;
 
@@ -38,7 +40,7 @@ final class MemberPages {
         for (String endpoint : endpoints) {
             try {
                 return get(endpoint, path);
-            } catch (IOException | IllegalArgumentException e) {
+            } catch (IOException | BadValue e) {
                 failure.addSuppressed(e);
             }
         }
@@ -48,26 +50,18 @@ final class MemberPages {
     private String get(String endpoint, String path) throws IOException {
         Optional<Tls> tls = client.config().tls();
         String scheme = tls.isPresent() ? "https://" : "http://";
-        String url = endpoint.contains("://") ? endpoint : scheme + endpoint;
-        var connection = (HttpURLConnection) URI.create(url + path).toURL().openConnection();
-        connection.setConnectTimeout(TIMEOUT_MILLIS);
-        connection.setReadTimeout(TIMEOUT_MILLIS);
-        if (connection instanceof HttpsURLConnection secure && tls.isPresent()) {
-            secure(secure, tls.get());
-        }
-        try (InputStream page = connection.getInputStream()) {
-            return new String(page.readAllBytes(), StandardCharsets.UTF_8);
-        }
-    }
-
-    private static void secure(HttpsURLConnection connection, Tls tls) throws IOException {
-        try {
-            connection.setSSLSocketFactory(tls.context().getSocketFactory());
-        } catch (GeneralSecurityException e) {
-            throw new IOException(e);
-        }
-        if (tls.insecureSkipVerify()) {
-            connection.setHostnameVerifier((host, session) -> true);
+        HttpUrl url = HttpUrl.parse(endpoint.contains("://") ? endpoint : scheme + endpoint);
+        TlsLayer layer =
+                tls.map(files -> TlsLayer.of(files::context, files.serverName()))
+                        .orElse(TlsLayer.DEFAULT);
+        Request request =
+                Request.of("GET", url.resolve(path), REQUEST_TIMEOUT).withReadTimeout(SILENCE_TIMEOUT);
+        try (var http = new HttpClient(layer, SILENCE_TIMEOUT, 1)) {
+            Response response = http.send(url.origin(), request);
+            if (response.status() != 200) {
+                throw new IOException(endpoint + " responded with status " + response.status());
+            }
+            return response.text();
         }
     }
 }

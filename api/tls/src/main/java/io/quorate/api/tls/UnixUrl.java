@@ -1,15 +1,10 @@
 package io.quorate.api.tls;
 
-import java.io.IOException;
-import java.net.HttpURLConnection;
-import java.net.URI;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLSocketFactory;
 
 /**
  * A URL that names a socket of the file system: {@code unix://localhost:2380} is the file {@code
@@ -32,23 +27,5 @@ public record UnixUrl(Path file, boolean secure) {
     /** The name that the server's certificate must have: that of the file, without a port. */
     public String host() {
         return file.getFileName().toString().replaceFirst(":\\d*$", "");
-    }
-
-    /**
-     * Prepares a request of HTTP/1.1 to a member, at a URL of this kind or with {@code http} or
-     * {@code https}.
-     *
-     * @param page with a slash in front
-     * @param tls for URLs that ask for it; empty for the JVM's own
-     */
-    public static HttpURLConnection request(String url, String page, Optional<SSLSocketFactory> tls)
-            throws IOException {
-        Optional<UnixUrl> local = of(url);
-        if (local.isPresent()) return new UnixHttpConnection(local.get(), page, tls);
-        var connection = (HttpURLConnection) URI.create(url + page).toURL().openConnection();
-        if (connection instanceof HttpsURLConnection https) {
-            tls.ifPresent(https::setSSLSocketFactory);
-        }
-        return connection;
     }
 }

@@ -1,21 +1,12 @@
 package io.quorate.api.tls;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import java.io.IOException;
-import java.net.HttpURLConnection;
-import java.net.SocketTimeoutException;
-import java.net.StandardProtocolFamily;
-import java.net.UnixDomainSocketAddress;
-import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -38,18 +29,5 @@ class UnixUrlTest {
     @ValueSource(strings = {"http://a:1", "unix:", "unix://", "unix:///"})
     void othersAreNone(String text) {
         assertEquals(Optional.empty(), UnixUrl.of(text));
-    }
-
-    @Test
-    void aServerThatSaysNothingIsGivenUp(@TempDir Path folder) throws IOException {
-        Path file = folder.resolve("s");
-        try (var silent = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
-            silent.bind(UnixDomainSocketAddress.of(file));
-            HttpURLConnection request =
-                    UnixUrl.request("unix://" + file, "/version", Optional.empty());
-            request.setReadTimeout(20);
-
-            assertThrows(SocketTimeoutException.class, request::getResponseCode);
-        }
     }
 }

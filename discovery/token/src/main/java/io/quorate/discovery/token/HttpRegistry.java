@@ -1,16 +1,18 @@
 package io.quorate.discovery.token;
 
+import java.util.Set;
+import java.net.UnknownHostException;
+import java.net.SocketTimeoutException;
+import io.quorate.api.text.BadValue;
+import io.quorate.api.http.Response;
+import io.quorate.api.http.Request;
+import io.quorate.api.http.HttpUrl;
+import io.quorate.api.http.HttpClient;
 import io.quorate.api.text.JsonReader;
 
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
-import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,9 +20,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /**
  * A directory of the v2 API as a registry: {@code _config/size} and a key for each member (DS-01,
@@ -29,21 +28,26 @@ import java.util.concurrent.TimeoutException;
 final class HttpRegistry implements Registry {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
+    private static final String FORM = "application/x-www-form-urlencoded";
+    private static final Set<Integer> REDIRECTS = Set.of(301, 302, 307, 308);
+    private static final int REDIRECTS_MAX = 10;
+
     private static final int KEY_NOT_FOUND = 100;
     private static final int NODE_EXISTS = 105;
 
     private final HttpClient client;
     private final String directory;
+    private final HttpUrl location;
     private final Duration longestWait;
 
     /**
      * @param longestWait for a change, after which the service is asked anew
      */
-    HttpRegistry(HttpClient client, URI directory, Duration longestWait) {
+    HttpRegistry(HttpClient client, String url, Duration longestWait) {
         this.longestWait = longestWait;
         this.client = client;
-        String text = directory.toString();
-        this.directory = text.endsWith("/") ? text.substring(0, text.length() - 1) : text;
+        this.directory = url.endsWith("/") ? url.substring(0, url.length() - 1) : url;
+        this.location = HttpUrl.parse(url);
     }
 
     /**
@@ -68,9 +72,9 @@ final class HttpRegistry implements Registry {
 
     @Override
     public Page read() throws Unavailable, InterruptedException {
-        Answer size = ask(request("/_config/size").GET());
+        Answer size = ask("/_config/size", "");
         if (size.error == KEY_NOT_FOUND) return new Page(Optional.empty(), List.of(), size.index);
-        Answer all = ask(request("").GET());
+        Answer all = ask("", "");
         if (all.error == KEY_NOT_FOUND) {
             throw Meeting.refused("token not found", "make another one: " + sizeCommand());
         }
@@ -85,14 +89,10 @@ final class HttpRegistry implements Registry {
     @Override
     public void register(Entry member) throws Unavailable, InterruptedException {
         String form = "value=" + URLEncoder.encode(member.value(), StandardCharsets.UTF_8);
-        Answer answer =
-                ask(
-                        request("/" + member.id() + "?prevExist=false")
-                                .header("Content-Type", "application/x-www-form-urlencoded")
-                                .PUT(HttpRequest.BodyPublishers.ofString(form)));
+        Answer answer = ask("/" + member.id() + "?prevExist=false", form);
         if (answer.error != NODE_EXISTS) return;
         // An earlier attempt of this member has come through, or its addresses are taken.
-        Answer there = ask(request("/" + member.id()).GET());
+        Answer there = ask("/" + member.id(), "");
         if (there.error == 0 && node(there.node).value.equals(member.value())) return;
         throw Meeting.refused(
                 "found duplicate id",
@@ -104,55 +104,68 @@ final class HttpRegistry implements Registry {
     public void awaitChange(long revision) throws Unavailable, InterruptedException {
         String query = "?recursive=true&wait=true&waitIndex=" + (revision + 1);
         try {
-            send(request(query).GET(), longestWait);
-        } catch (HttpTimeoutException e) {
+            send(query, "", longestWait);
+        } catch (SocketTimeoutException e) {
             // Nothing has changed, or nobody is there: the next question will tell.
         } catch (IOException e) {
             throw unavailable(e);
         }
     }
 
-    private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create(directory + path));
-    }
-
-    /**
-     * Waits so long for the whole answer. A request's own timeout would end with the head, which
-     * the v2 API sends as soon as a wait begins.
-     */
-    private HttpResponse<String> send(HttpRequest.Builder request, Duration patience)
+    /** Sends a request below the directory; a non-empty form makes it a PUT. Follows redirects. */
+    private Response send(String path, String form, Duration timeout)
             throws IOException, InterruptedException {
-        var answer =
-                client.sendAsync(request.build(), BodyHandlers.ofString(StandardCharsets.UTF_8));
-        try {
-            return answer.get(patience.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (TimeoutException e) {
-            throw new HttpTimeoutException("request timed out");
-        } catch (ExecutionException e) {
-            throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
-        } finally {
-            answer.cancel(true);
+        HttpUrl url = new HttpUrl(location.origin(), location.resolve(path));
+        for (int redirects = 0; ; redirects++) {
+            String target = url.target().startsWith("/") ? url.target() : "/" + url.target();
+            Request request = Request.of(form.isEmpty() ? "GET" : "PUT", target, timeout);
+            if (!form.isEmpty()) {
+                request = request.withBody(FORM, form.getBytes(StandardCharsets.UTF_8));
+            }
+            Response response;
+            try {
+                response = client.send(url.origin(), request);
+            } catch (IOException e) {
+                if (Thread.interrupted()) throw new InterruptedException();
+                throw e;
+            }
+            Optional<String> next = response.header("Location");
+            if (!REDIRECTS.contains(response.status()) || next.isEmpty()) return response;
+            if (redirects == REDIRECTS_MAX) throw new IOException("too many redirects");
+            url = redirect(url, next.get());
         }
     }
 
-    private Answer ask(HttpRequest.Builder request) throws Unavailable, InterruptedException {
-        HttpResponse<String> response;
+    /** Resolves a {@code Location} header that is an absolute URL or an absolute path. */
+    private static HttpUrl redirect(HttpUrl from, String location) throws IOException {
         try {
-            response = send(request, PATIENCE);
+            HttpUrl to = HttpUrl.parse(location.startsWith("/") ? from.origin() + location : location);
+            boolean losesTls = from.origin().secure() && !to.origin().secure();
+            if (!losesTls && !to.origin().local()) return to;
+        } catch (BadValue e) {
+            // Reported below.
+        }
+        throw new IOException("cannot follow the redirect to " + location);
+    }
+
+    private Answer ask(String path, String form) throws Unavailable, InterruptedException {
+        Response response;
+        try {
+            response = send(path, form, PATIENCE);
         } catch (IOException e) {
             throw unavailable(e);
         }
-        if (response.statusCode() >= 500) {
-            throw new Unavailable("the service answers with " + response.statusCode(), null);
+        if (response.status() >= 500) {
+            throw new Unavailable("the service answers with " + response.status(), null);
         }
         return answer(response);
     }
 
     private Unavailable unavailable(IOException e) {
-        if (e instanceof ConnectException) {
+        if (e instanceof ConnectException || e instanceof UnknownHostException) {
             return new Unavailable(
                     "cannot connect to "
-                            + URI.create(directory).getAuthority()
+                            + location.origin().hostPort()
                             + ", or to the proxy before it",
                     e);
         }
@@ -160,12 +173,11 @@ final class HttpRegistry implements Registry {
         return new Unavailable(why, e);
     }
 
-    private Answer answer(HttpResponse<String> response) {
+    private Answer answer(Response response) {
         try {
-            Map<?, ?> fields = (Map<?, ?>) JsonReader.parse(response.body());
+            Map<?, ?> fields = (Map<?, ?>) JsonReader.parse(response.text());
             long index =
-                    response.headers()
-                            .firstValue("X-Etcd-Index")
+                    response.header("X-Etcd-Index")
                             .map(Long::parseLong)
                             .orElseGet(() -> number(fields.get("index")));
             int error = (int) number(fields.get("errorCode"));
@@ -180,7 +192,7 @@ final class HttpRegistry implements Registry {
             throw Meeting.refused(
                     "bad discovery endpoint",
                     "%s answers with %d and no keys of etcd's v2 API; look at --discovery"
-                            .formatted(directory, response.statusCode()));
+                            .formatted(directory, response.status()));
         }
     }
 
@@ -216,7 +228,6 @@ final class HttpRegistry implements Registry {
 
     @Override
     public void close() {
-        client.shutdownNow();
         client.close();
     }
 }

@@ -1,14 +1,16 @@
 package io.quorate.discovery.token;
 
+import io.quorate.api.text.MemberUrl;
+import io.quorate.api.text.GoUrl;
+import io.quorate.api.text.BadValue;
+import io.quorate.api.http.TlsLayer;
+import io.quorate.api.http.HttpUrl;
+import io.quorate.api.http.HttpClient;
 import io.quorate.api.client.Tls;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.plugin.Settings;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.ProxySelector;
-import java.net.URI;
-import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
@@ -40,29 +42,24 @@ public final class UrlDiscoveryProvider extends MeetingProvider {
         String proxy = settings.text("proxy", "");
         String trusted = settings.text("cacert", "");
         settings.refuseUnknown();
-        URI directory = uri(url, "--discovery");
-        HttpClient.Builder client =
-                HttpClient.newBuilder()
-                        .version(HttpClient.Version.HTTP_1_1)
-                        .followRedirects(HttpClient.Redirect.NORMAL)
-                        .connectTimeout(CONNECT_TIMEOUT);
+        HttpUrl directory = parse(url, "--discovery");
+        Optional<MemberUrl> via = Optional.empty();
         if (!proxy.isEmpty()) {
-            URI at = uri(proxy.contains("://") ? proxy : "http://" + proxy, "--discovery-proxy");
-            int port = at.getPort() < 0 ? 80 : at.getPort();
-            client.proxy(ProxySelector.of(new InetSocketAddress(at.getHost(), port)));
+            String whole = proxy.contains("://") ? proxy : "http://" + proxy;
+            via = Optional.of(parse(whole, "--discovery-proxy").origin());
         }
-        if ("https".equals(directory.getScheme())) trust(client, trusted);
+        TlsLayer tls = directory.origin().secure() ? trust(trusted) : TlsLayer.DEFAULT;
+        var client = new HttpClient(tls, CONNECT_TIMEOUT, 1, via);
         // The whole URL tells the cluster from others (DS-08).
-        return new Place(new HttpRegistry(client.build(), directory, LONGEST_WAIT), url);
+        return new Place(new HttpRegistry(client, url, LONGEST_WAIT), url);
     }
 
-    private static URI uri(String text, String flag) {
+    private static HttpUrl parse(String text, String flag) {
         try {
-            URI uri = URI.create(text);
-            String scheme = String.valueOf(uri.getScheme());
-            boolean whole = uri.getHost() != null && uri.getRawUserInfo() == null;
-            if (whole && scheme.matches("https?")) return uri;
-        } catch (IllegalArgumentException e) {
+            boolean hasUser = GoUrl.parse(text).base().matches("[^/]*//[^/]*@.*");
+            HttpUrl url = HttpUrl.parse(text);
+            if (!hasUser && !url.origin().local()) return url;
+        } catch (BadValue e) {
             // Told below, without the text, for there may be a password in it.
         }
         throw new DiscoveryException(
@@ -73,12 +70,12 @@ public final class UrlDiscoveryProvider extends MeetingProvider {
     /**
      * @param certificates file of those that may have signed the server's; empty for the JVM's
      */
-    private static void trust(HttpClient.Builder client, String certificates) {
+    private static TlsLayer trust(String certificates) {
         Optional<Path> file =
                 certificates.isEmpty() ? Optional.empty() : Optional.of(Path.of(certificates));
         Tls tls = new Tls(file, Optional.empty(), Optional.empty(), false, Optional.empty());
         try {
-            client.sslContext(tls.context());
+            return TlsLayer.of(tls.context().getSocketFactory());
         } catch (IOException | GeneralSecurityException e) {
             throw new DiscoveryException("cannot trust " + certificates + ": " + e.getMessage(), e);
         }

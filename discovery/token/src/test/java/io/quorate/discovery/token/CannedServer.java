@@ -28,7 +28,7 @@ final class CannedServer implements AutoCloseable {
 
     /**
      * @param line method, target and body, with blanks between
-     * @param answer status, a line end, and the body
+     * @param answer status and any headers, separated by CRLF; then LF and the body
      */
     CannedServer answer(String line, String answer) {
         answers.put(line, answer);
@@ -46,7 +46,7 @@ final class CannedServer implements AutoCloseable {
                 String line = read(client);
                 if (line.startsWith("PUT")) onPut.run();
                 String answer = answers.getOrDefault(line, "404 Not Found\nno answer for " + line);
-                int end = answer.indexOf('\n');
+                int end = answer.replace("\r\n", "  ").indexOf('\n');
                 String body = answer.substring(end + 1);
                 client.getOutputStream()
                         .write(

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.http.TlsLayer;
+import io.quorate.api.http.HttpClient;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.Founders;
 import io.quorate.spi.discovery.tck.Asking;
@@ -21,8 +23,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -115,7 +115,7 @@ class UrlDiscoveryTest {
     @Tag("DS-07")
     @Tag("SD-17")
     void aProxyIsAskedInThePlaceOfTheService() {
-        String url = "http://discovery.invalid/t";
+        String url = "http://stack_discovery.invalid/t";
         var plugin = new UrlDiscoveryProvider();
         Map<String, String> settings = Map.of("url", url, "proxy", server.url());
         Asking asking = Asking.of("b", List.of("http://b:1"), plugin, settings);
@@ -127,15 +127,29 @@ class UrlDiscoveryTest {
         assertEquals("a=http://a:1,b=http://b:1", plugin.find(asking).toString());
     }
 
+    @Test
+    void redirectsAreFollowedWithTheSameMethodAndBody() {
+        String own = node(self, "b=http://b:1", 8);
+        String moved = "307 Temporary Redirect\r\nLocation: %s\n";
+        server.answer("GET /t", moved.formatted(server.url() + "/u"));
+        server.answer("GET /u", directory(A));
+        server.answer(put(), moved.formatted("/u/self"));
+        server.answer(
+                "PUT /u/self value=b%3Dhttp%3A%2F%2Fb%3A1", "201 Created\n{\"node\":" + own + "}");
+        server.onPut(() -> server.answer("GET /u", directory(own, A)));
+        assertEquals("a=http://a:1,b=http://b:1", find().toString());
+    }
+
     /** The machine of a service that loses its power closes no connection. */
     @Test
     @Tag("DS-06")
     void aWaitWhoseAnswerHasBegunEndsInTime() throws Exception {
         try (ServerSocket service = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Thread.ofVirtual().start(() -> beginAnAnswer(service));
-            URI url = URI.create("http://127.0.0.1:" + service.getLocalPort() + "/t");
+            String url = "http://127.0.0.1:" + service.getLocalPort() + "/t";
+            var client = new HttpClient(TlsLayer.DEFAULT, Duration.ofSeconds(30), 1);
             try (var registry =
-                    new HttpRegistry(HttpClient.newHttpClient(), url, Duration.ofSeconds(1))) {
+                    new HttpRegistry(client, url, Duration.ofSeconds(1))) {
                 assertTimeoutPreemptively(Duration.ofSeconds(40), () -> registry.awaitChange(7));
             }
         }

@@ -2,48 +2,35 @@ package io.quorate.ctl.v2;
 
 import io.grpc.Deadline;
 import io.quorate.api.client.Tls;
+import io.quorate.api.http.HttpClient;
+import io.quorate.api.http.HttpUrl;
+import io.quorate.api.http.Request;
+import io.quorate.api.http.Response;
+import io.quorate.api.http.TlsLayer;
+import io.quorate.api.text.BadValue;
 import io.quorate.api.text.Bytes;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.ctl.v2.V2Failure.Stage;
 
-import java.io.BufferedInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.ConnectException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.NoRouteToHostException;
-import java.net.Socket;
+import java.net.ProtocolException;
 import java.net.SocketTimeoutException;
-import java.net.URI;
 import java.net.UnknownHostException;
-import java.security.GeneralSecurityException;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLException;
 
-/**
- * One request of HTTP/1.1 on a connection of its own.
- *
- * <p>Not by the clients of the JDK: {@code java.net.http} takes 0.4 s of CPU until its first
- * answer, several times as long as the whole tool. {@code HttpURLConnection} sends a request again
- * by itself when the connection ends before the answer, and a change might happen twice.
- */
-final class HttpExchange implements AutoCloseable {
-    private final URI endpoint;
-    private final Deadline end;
-    private Socket socket;
-    private InputStream in;
+/** Sends a v2 request once, on its own connection, and reports failures with Go's messages. */
+final class HttpExchange {
+    /** A recursive get may return the whole store. */
+    private static final int RESPONSE_BYTES_MAX = 1 << 30;
 
-    private HttpExchange(URI endpoint, Deadline end) {
-        this.endpoint = endpoint;
-        this.end = end;
-    }
+    private HttpExchange() {}
 
     /**
      * What came back.
@@ -63,197 +50,61 @@ final class HttpExchange implements AutoCloseable {
      * @throws V2Failure for any other failure, in Go's words
      */
     static Answer send(
-            URI endpoint,
+            String endpoint,
             V2Call call,
             String authorization,
             Tls tls,
             Deadline end,
             Deadline bodyEnd)
             throws SocketTimeoutException, V2Failure {
-        try (HttpExchange exchange = new HttpExchange(endpoint, end)) {
-            exchange.connect(tls);
-            return exchange.exchange(call, authorization, bodyEnd);
-        }
-    }
-
-    // ---- the connection
-
-    private void connect(Tls tls) throws SocketTimeoutException, V2Failure {
-        boolean secure = "https".equals(endpoint.getScheme());
-        if (!secure && !"http".equals(endpoint.getScheme())) {
-            throw new V2Failure(
-                    Stage.TAKEN, "unsupported protocol scheme \"" + endpoint.getScheme() + "\"");
-        }
-        int port = endpoint.getPort() >= 0 ? endpoint.getPort() : secure ? 443 : 80;
-        String host = endpoint.getHost().replaceAll("[\\[\\]]", "");
-        InetAddress[] addresses = resolve(host);
+        HttpUrl url;
         try {
-            reach(addresses, port);
-            if (secure) socket = secured(socket, host, port, tls);
-            in = new BufferedInputStream(socket.getInputStream());
-        } catch (SocketTimeoutException e) {
-            throw e;
-        } catch (ConnectException | NoRouteToHostException e) {
-            String where = endpoint.getHost() + ":" + port;
-            throw new V2Failure(
-                    Stage.NOT_SENT, "dial tcp " + where + ": connect: " + reason(e.getMessage()));
-        } catch (IOException | GeneralSecurityException e) {
-            throw new V2Failure(Stage.TAKEN, Bytes.ofText(String.valueOf(e.getMessage())));
+            url = HttpUrl.parse(endpoint);
+        } catch (BadValue e) {
+            throw new V2Failure(Stage.TAKEN, Bytes.ofText(e.getMessage()));
         }
-    }
-
-    /** Connects to the first address that does not refuse. */
-    private void reach(InetAddress[] addresses, int port) throws IOException {
-        for (int i = 0; ; i++) {
-            socket = new Socket();
-            socket.setTcpNoDelay(true);
-            socket.setKeepAlive(true);
-            try {
-                socket.connect(new InetSocketAddress(addresses[i], port), millisLeft(end));
-                return;
-            } catch (ConnectException | NoRouteToHostException e) {
-                socket.close();
-                if (i == addresses.length - 1) throw e;
+        TlsLayer layer = TlsLayer.of(tls::context, tls.serverName());
+        try (var client = new HttpClient(layer, remaining(end), 1)) {
+            Request request =
+                    Request.of(call.method(), url.resolve(call.path()), remaining(bodyEnd))
+                            .withHeaderTimeout(remaining(end))
+                            .withResponseBytesMax(RESPONSE_BYTES_MAX)
+                            .withHeader("User-Agent", "etcdctl");
+            if (!authorization.isEmpty()) {
+                request = request.withHeader("Authorization", authorization);
             }
-        }
-    }
-
-    private static InetAddress[] resolve(String host) throws V2Failure {
-        try {
-            return InetAddress.getAllByName(host);
-        } catch (UnknownHostException e) {
-            throw new V2Failure(Stage.NOT_SENT, "dial tcp: lookup " + host + ": no such host");
-        }
-    }
-
-    private static String reason(String message) {
-        return message == null ? "failed" : message.toLowerCase(Locale.ROOT);
-    }
-
-    private Socket secured(Socket plain, String host, int port, Tls tls)
-            throws IOException, GeneralSecurityException {
-        String name = tls.serverName().orElse(host);
-        SSLSocket secure =
-                (SSLSocket) tls.context().getSocketFactory().createSocket(plain, name, port, true);
-        SSLParameters parameters = secure.getSSLParameters();
-        parameters.setEndpointIdentificationAlgorithm("HTTPS");
-        secure.setSSLParameters(parameters);
-        secure.setSoTimeout(millisLeft(end));
-        secure.startHandshake();
-        return secure;
-    }
-
-    private static int millisLeft(Deadline end) throws SocketTimeoutException {
-        long left = end.timeRemaining(TimeUnit.MILLISECONDS);
-        if (end.isExpired()) throw new SocketTimeoutException();
-        return Math.clamp(left, 1, Integer.MAX_VALUE);
-    }
-
-    // ---- request and answer
-
-    private Answer exchange(V2Call call, String authorization, Deadline bodyEnd)
-            throws SocketTimeoutException, V2Failure {
-        try {
-            socket.setSoTimeout(millisLeft(end));
-            socket.getOutputStream().write(Bytes.toArray(request(call, authorization)));
-            int status = status(line());
-            Map<String, String> headers = headers();
-            socket.setSoTimeout(millisLeft(bodyEnd));
-            return new Answer(status, headers, Bytes.of(body(headers)));
+            if (!call.type().isEmpty()) {
+                request = request.withBody(call.type(), Bytes.toArray(call.body()));
+            }
+            Response response = client.send(url.origin(), request);
+            return new Answer(response.status(), response.headers(), Bytes.of(response.body()));
         } catch (SocketTimeoutException e) {
             throw e;
-        } catch (EOFException e) {
-            throw new V2Failure(Stage.TAKEN, "EOF");
-        } catch (IllegalArgumentException badLength) {
-            throw new V2Failure(Stage.TAKEN, "malformed HTTP response");
         } catch (IOException e) {
-            throw new V2Failure(
-                    Stage.CUT_OFF,
-                    "read tcp " + endpoint.getAuthority() + ": read: " + reason(e.getMessage()));
+            throw failure(url.origin(), e);
         }
     }
 
-    private String request(V2Call call, String authorization) {
-        StringBuilder text = new StringBuilder(call.method()).append(' ');
-        text.append(path(endpoint)).append(call.path()).append(" HTTP/1.1\r\n");
-        text.append("Host: ").append(endpoint.getAuthority()).append("\r\n");
-        text.append("User-Agent: etcdctl\r\nConnection: close\r\n");
-        if (!authorization.isEmpty()) {
-            text.append("Authorization: ").append(authorization).append("\r\n");
-        }
-        if (!call.type().isEmpty()) {
-            text.append("Content-Type: ").append(call.type()).append("\r\n");
-        }
-        if (!call.body().isEmpty()) {
-            text.append("Content-Length: ").append(call.body().length()).append("\r\n");
-        }
-        return text.append("\r\n").append(call.body()).toString();
+    private static Duration remaining(Deadline end) throws SocketTimeoutException {
+        if (end.isExpired()) throw new SocketTimeoutException();
+        return Duration.ofNanos(end.timeRemaining(TimeUnit.NANOSECONDS));
     }
 
-    /** What stands before the path of each request; mostly nothing. */
-    static String path(URI endpoint) {
-        String path = endpoint.getRawPath() == null ? "" : endpoint.getRawPath();
-        return path.endsWith("/") ? path.substring(0, path.length() - 1) : path;
-    }
-
-    private String line() throws IOException {
-        ByteArrayOutputStream line = new ByteArrayOutputStream();
-        for (int c = in.read(); c != '\n'; c = in.read()) {
-            if (c < 0) throw new EOFException();
-            line.write(c);
-        }
-        return Bytes.of(line.toByteArray()).stripTrailing();
-    }
-
-    private static int status(String line) throws V2Failure {
-        if (line.matches("HTTP/1\\.[01] [1-9][0-9]{2}( .*)?")) {
-            return Integer.parseInt(line.substring(9, 12));
-        }
-        throw new V2Failure(Stage.TAKEN, "malformed HTTP response \"" + line + "\"");
-    }
-
-    private Map<String, String> headers() throws IOException {
-        Map<String, String> headers = new TreeMap<>();
-        for (String line = line(); !line.isEmpty(); line = line()) {
-            int colon = line.indexOf(':');
-            if (colon < 0) continue;
-            String name = line.substring(0, colon).toLowerCase(Locale.ROOT);
-            headers.put(name, line.substring(colon + 1).strip());
-        }
-        return headers;
-    }
-
-    private byte[] body(Map<String, String> headers) throws IOException {
-        if (headers.getOrDefault("transfer-encoding", "").equalsIgnoreCase("chunked")) {
-            return chunks();
-        }
-        String length = headers.getOrDefault("content-length", "");
-        return length.isEmpty() ? in.readAllBytes() : whole(Integer.parseInt(length));
-    }
-
-    private byte[] chunks() throws IOException {
-        ByteArrayOutputStream body = new ByteArrayOutputStream();
-        while (true) {
-            int length = Integer.parseInt(line().replaceAll(";.*", "").strip(), 16);
-            if (length == 0) return body.toByteArray();
-            body.writeBytes(whole(length));
-            line();
-        }
-    }
-
-    private byte[] whole(int length) throws IOException {
-        byte[] bytes = in.readNBytes(length);
-        if (bytes.length < length) throw new EOFException();
-        return bytes;
-    }
-
-    @Override
-    public void close() {
-        if (socket == null) return;
-        try {
-            socket.close();
-        } catch (IOException e) {
-            // The answer is there, or the failure told.
-        }
+    private static V2Failure failure(MemberUrl server, IOException e) {
+        String address = (server.local() ? "unix " : "tcp ") + Bytes.ofText(server.hostPort());
+        String message = e.getMessage() == null ? "failed" : e.getMessage();
+        String reason = message.toLowerCase(Locale.ROOT);
+        return switch (e) {
+            case UnknownHostException _ ->
+                    new V2Failure(
+                            Stage.NOT_SENT,
+                            "dial tcp: lookup " + Bytes.ofText(server.host()) + ": no such host");
+            case ConnectException _ ->
+                    new V2Failure(Stage.NOT_SENT, "dial " + address + ": connect: " + reason);
+            case EOFException _ -> new V2Failure(Stage.TAKEN, "EOF");
+            case SSLException _, ProtocolException _ ->
+                    new V2Failure(Stage.TAKEN, Bytes.ofText(message));
+            default -> new V2Failure(Stage.CUT_OFF, "read " + address + ": read: " + reason);
+        };
     }
 }

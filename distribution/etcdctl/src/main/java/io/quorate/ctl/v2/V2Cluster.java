@@ -10,14 +10,12 @@ import io.quorate.ctl.v2.HttpExchange.Answer;
 import io.quorate.ctl.v2.V2Failure.Stage;
 
 import java.net.SocketTimeoutException;
-import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 
 /**
  * The members that may be asked, one after the other until one answers. Used by one thread.
@@ -31,9 +29,9 @@ final class V2Cluster {
     private static final Duration FOREVER = Duration.ofDays(10_000);
 
     private final Access access;
-    private List<URI> endpoints;
+    private List<String> endpoints;
 
-    V2Cluster(Access access, List<URI> endpoints) {
+    V2Cluster(Access access, List<String> endpoints) {
         this.access = access;
         this.endpoints = shuffled(endpoints);
     }
@@ -52,15 +50,15 @@ final class V2Cluster {
         }
     }
 
-    private static List<URI> shuffled(List<URI> endpoints) {
-        List<URI> shuffled = new ArrayList<>(endpoints);
+    private static List<String> shuffled(List<String> endpoints) {
+        List<String> shuffled = new ArrayList<>(endpoints);
         Collections.shuffle(shuffled);
         return shuffled;
     }
 
     /** The members' addresses with a separator between them. */
     String endpoints(String separator) {
-        return endpoints.stream().map(URI::toString).collect(Collectors.joining(separator));
+        return String.join(separator, endpoints);
     }
 
     /**
@@ -69,9 +67,9 @@ final class V2Cluster {
      * @return false when they have published none
      */
     boolean sync(Duration timeout) throws V2Failure {
-        List<URI> published = new ArrayList<>();
+        List<String> published = new ArrayList<>();
         for (V2Member member : V2Member.list(this, timeout)) {
-            for (String url : member.clientUrls()) published.add(URI.create(url));
+            published.addAll(member.clientUrls());
         }
         if (published.isEmpty()) return false;
         if (!published.stream().sorted().toList().equals(endpoints.stream().sorted().toList())) {
@@ -93,7 +91,7 @@ final class V2Cluster {
     Answer send(V2Call call, Duration timeout) throws V2Failure {
         Deadline end = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
         List<V2Failure> failures = new ArrayList<>();
-        for (URI endpoint : List.copyOf(endpoints)) {
+        for (String endpoint : List.copyOf(endpoints)) {
             try {
                 Answer answer = send(endpoint, call, end);
                 // The next request begins with the member that has answered.
@@ -108,7 +106,7 @@ final class V2Cluster {
     }
 
     /** What one member says of its health; also when it says that it is not healthy. */
-    Answer health(URI member) throws V2Failure {
+    Answer health(String member) throws V2Failure {
         Duration patience = access.patience().isZero() ? FOREVER : access.patience();
         return ask(
                 member,
@@ -116,13 +114,13 @@ final class V2Cluster {
                 Deadline.after(patience.toNanos(), TimeUnit.NANOSECONDS));
     }
 
-    private Answer send(URI endpoint, V2Call call, Deadline end) throws V2Failure {
+    private Answer send(String endpoint, V2Call call, Deadline end) throws V2Failure {
         Answer answer = ask(endpoint, call, end);
         if (answer.status() < SERVER_ERROR) return answer;
         throw new V2Failure(Stage.TAKEN, serverError(endpoint, answer.status()));
     }
 
-    private Answer ask(URI endpoint, V2Call call, Deadline end) throws V2Failure {
+    private Answer ask(String endpoint, V2Call call, Deadline end) throws V2Failure {
         String url = endpoint + call.path();
         String data = call.body().isEmpty() ? "" : " -d " + GoText.quote(call.body());
         access.tell("cURL Command: curl -X " + call.method() + " " + url + data);
@@ -141,7 +139,7 @@ final class V2Cluster {
         }
     }
 
-    private static String serverError(URI endpoint, int status) {
+    private static String serverError(String endpoint, int status) {
         String member = "client: etcd member " + endpoint;
         return status == SERVER_ERROR || status == UNAVAILABLE
                 ? member + " has no leader"

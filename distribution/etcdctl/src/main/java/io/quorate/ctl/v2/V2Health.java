@@ -7,7 +7,6 @@ import io.quorate.cli.Flag;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.Terminal;
 
-import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 
@@ -86,7 +85,7 @@ final class V2Health {
         }
         for (String url : member.clientUrls()) {
             try {
-                boolean healthy = V2Cluster.read(cluster.health(URI.create(url)), V2Health::read);
+                boolean healthy = V2Cluster.read(cluster.health(url), V2Health::read);
                 terminal.line(
                         healthy
                                 ? who + " is healthy: got healthy result from " + url

@@ -1,5 +1,7 @@
 package io.quorate.ctl.v2;
 
+import io.quorate.api.text.BadValue;
+import io.quorate.api.text.GoUrl;
 import io.quorate.api.client.Tls;
 import io.quorate.api.text.Bytes;
 import io.quorate.api.text.GoText;
@@ -13,7 +15,6 @@ import io.quorate.ctl.v2.V2Cluster.Access;
 import io.quorate.ctl.v2.V2Failure.Stage;
 
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -95,7 +96,7 @@ final class V2Session {
 
     /** The cluster at the addresses that were given. */
     V2Cluster unsynced() {
-        List<URI> endpoints = endpoints();
+        List<String> endpoints = endpoints();
         Optional<Terminal> debug = flags.on("debug") ? Optional.of(terminal()) : Optional.empty();
         return new V2Cluster(
                 new Access(authorization(), tls(), flags.duration("timeout"), debug), endpoints);
@@ -105,7 +106,7 @@ final class V2Session {
         if (flags.on("debug")) terminal().error(line);
     }
 
-    private List<URI> endpoints() {
+    private List<String> endpoints() {
         List<String> texts = discovered();
         if (texts.isEmpty()) {
             String given =
@@ -122,12 +123,12 @@ final class V2Session {
         return texts.stream().map(V2Session::endpoint).toList();
     }
 
-    private static URI endpoint(String text) {
+    private static String endpoint(String text) {
         String url = text.contains("://") ? text : "http://" + text;
         try {
-            URI endpoint = URI.create(url);
-            if (endpoint.getHost() != null) return endpoint;
-        } catch (IllegalArgumentException e) {
+            GoUrl parsed = GoUrl.parse(url);
+            if (!parsed.host().isEmpty() || parsed.scheme().startsWith("unix")) return url;
+        } catch (BadValue e) {
             // Told below.
         }
         throw new Exit(

@@ -1,8 +1,8 @@
 package io.quorate.engine.grpc;
 
+import java.util.concurrent.CompletableFuture;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.quorate.api.grpc.SendBatch;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrantResponse;
 import io.quorate.api.proto.LeaseGrpc;
@@ -75,7 +75,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
     @Override
     public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
             StreamObserver<LeaseKeepAliveResponse> observer) {
-        return new KeepAlives((ServerCallStreamObserver<LeaseKeepAliveResponse>) observer);
+        return new KeepAliveStream((ServerCallStreamObserver<LeaseKeepAliveResponse>) observer, this::renew);
     }
 
     @Override
@@ -152,74 +152,15 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
 
     /**
-     * One stream that keeps many leases alive (LE-07): each request is answered in its turn. A
-     * client that does not take its answers is not read any further.
+     * Renews a lease. The header's revision is taken before that: a client that sees the revision
+     * of its lease's end never sees it renewed at it (LE-08).
      */
-    private final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
-        /** Requests in hand, so that the answers of a burst leave together. */
-        private static final int WINDOW = 64;
-
-        private final ServerCallStreamObserver<LeaseKeepAliveResponse> observer;
-
-        /** Requests answered that are not asked for again yet. */
-        private int owed;
-
-        private boolean failed;
-
-        KeepAlives(ServerCallStreamObserver<LeaseKeepAliveResponse> observer) {
-            this.observer = observer;
-            observer.setOnCancelHandler(() -> {});
-            observer.setOnReadyHandler(this::ask);
-            observer.disableAutoRequest();
-            observer.request(WINDOW);
-        }
-
-        private void ask() {
-            if (owed > 0 && observer.isReady()) {
-                observer.request(owed);
-                owed = 0;
-            }
-        }
-
-        @Override
-        public void onNext(LeaseKeepAliveRequest request) {
-            if (failed) {
-                return;
-            }
-            try {
-                LeaseKeepAliveResponse answer = answer(request.getID());
-                SendBatch.run(() -> observer.onNext(answer));
-                owed++;
-                ask();
-            } catch (RuntimeException failure) {
-                failed = true;
-                observer.onError(Failures.status(failure).asRuntimeException());
-            }
-        }
-
-        /**
-         * Renews a lease. The header's revision is taken before that: a client that sees the
-         * revision of its lease's end never sees it renewed at it (LE-08).
-         */
-        private LeaseKeepAliveResponse answer(long id) {
-            LeaseKeepAliveResponse.Builder response =
-                    LeaseKeepAliveResponse.newBuilder()
-                            .setHeader(answers.header(node.state().revision()))
-                            .setID(id);
-            requireRenewal(id);
-            return response.setTTL(node.renewLease(id).join()).build();
-        }
-
-        @Override
-        public void onError(Throwable gone) {
-            // The client is not there any more; its leases live on until they end.
-        }
-
-        @Override
-        public void onCompleted() {
-            if (!failed) {
-                observer.onCompleted();
-            }
-        }
+    private CompletableFuture<LeaseKeepAliveResponse> renew(long id) {
+        LeaseKeepAliveResponse.Builder response =
+                LeaseKeepAliveResponse.newBuilder()
+                        .setHeader(answers.header(node.state().revision()))
+                        .setID(id);
+        requireRenewal(id);
+        return node.renewLease(id).thenApply(ttl -> response.setTTL(ttl).build());
     }
 }

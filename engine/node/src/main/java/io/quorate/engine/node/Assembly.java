@@ -98,6 +98,10 @@ final class Assembly {
     final Handover handover;
     final ApplyLoop apply;
     final RaftLoop raft;
+    final PeerRequests requests;
+
+    /** A separate connection pool, so that slow requests cannot delay lease renewals. */
+    final PeerRequests renewals;
 
     private final NodeConfig config;
     private final NodeRuntime runtime;
@@ -171,7 +175,8 @@ final class Assembly {
 
         // What looks after the state. Nobody is served by one that is found corrupt.
         this.maintenance = new Maintenance(state, registry, nanoTime, shutdown::fail);
-        var requests = new PeerRequests(timeout, cluster.network().flatMap(Network::secureSockets));
+        this.requests = new PeerRequests(timeout, cluster.network().flatMap(Network::secureSockets));
+        this.renewals = new PeerRequests(timeout, cluster.network().flatMap(Network::secureSockets));
         var asked = new AskedHashes(identity, state::members, requests);
         boolean alone = cluster.network().isEmpty();
         this.checker =
@@ -247,7 +252,7 @@ final class Assembly {
                         ids::next,
                         proposer::propose,
                         lessor,
-                        peers.map(way -> leaseQuestions(requests)),
+                        peers.map(way -> leaseQuestions()),
                         this::leading,
                         nanoTime);
     }
@@ -325,13 +330,14 @@ final class Assembly {
                 shutdown::fail);
     }
 
-    private LeaseQuestions leaseQuestions(PeerRequests requests) {
+    private LeaseQuestions leaseQuestions() {
         return new LeaseQuestions(
                 lessor,
                 new LeaseQuestions.Leadership(
                         this::leading,
                         () -> reconfiguration.member(leader()),
                         inbox::linearizablePoint),
+                renewals,
                 requests,
                 runtime.workers(),
                 nanoTime,

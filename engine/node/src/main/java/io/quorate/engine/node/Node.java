@@ -2,10 +2,10 @@ package io.quorate.engine.node;
 
 import static java.lang.System.Logger.Level.INFO;
 
+import io.quorate.api.http.Request;
 import io.quorate.api.text.LogFields;
 import io.quorate.engine.metrics.MetricRegistry;
 import io.quorate.engine.node.members.Bootstrap;
-import io.quorate.engine.node.members.PeerRequests;
 import io.quorate.engine.node.upkeep.Chores;
 import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.state.Alarm;
@@ -24,7 +24,6 @@ import io.quorate.spi.storage.StorageException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -317,6 +316,19 @@ public final class Node implements AutoCloseable {
     }
 
     /**
+     * Renews the leases of a {@code POST /leases/batch} request from a follower. The future fails
+     * with NOT_LEADER if this member is not the leader.
+     *
+     * @param request up to 4,096 lease IDs, as 64-bit big-endian integers
+     * @return for each lease, in the same encoding and order: its TTL in seconds, 0 if it does not
+     *     exist, or -1 if the follower should retry
+     * @throws IllegalArgumentException if the request is malformed or too large
+     */
+    public CompletableFuture<byte[]> renewLeaseBatch(byte[] request) {
+        return parts.leases.renewBatch(request);
+    }
+
+    /**
      * As {@link #answerLeaseRenewal}, for POST /leases/internal: how long a lease still lives, and
      * its keys when they are asked for.
      */
@@ -378,12 +390,14 @@ public final class Node implements AutoCloseable {
      * Gets a page of another member's peer address, with this member's peer certificate. Blocks.
      *
      * @param page with a slash in front
-     * @param timeout for the connection and for each part of the answer
+     * @param timeout for the whole request
      * @throws IOException when there is no answer, or another than 200
      */
     public byte[] askPeer(String url, String page, Duration timeout) throws IOException {
-        return new PeerRequests(timeout, cluster.network().flatMap(Network::secureSockets))
-                .get(url, page, Map.of("X-Etcd-Cluster-ID", Long.toHexString(clusterId())));
+        return parts.requests.send(
+                url,
+                Request.of("GET", page, timeout)
+                        .withHeader("X-Etcd-Cluster-ID", Long.toHexString(clusterId())));
     }
 
     /** A picture of this replica. */
@@ -506,6 +520,8 @@ public final class Node implements AutoCloseable {
         parts.authentication.close();
         parts.publication.stop();
         parts.leases.stop();
+        parts.renewals.close();
+        parts.requests.close();
     }
 
     /**

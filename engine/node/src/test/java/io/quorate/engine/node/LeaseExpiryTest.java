@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.ByteBuffer;
 import io.quorate.engine.state.Command;
 import io.quorate.engine.state.EtcdError;
 import io.quorate.engine.state.Lease;
@@ -103,6 +104,22 @@ class LeaseExpiryTest {
         assertEquals(Optional.of(new LeaseTime(7, 10, 0)), await(member.node.leaseTimeToLive(7)));
         log.release();
         assertEquals(0, await(late));
+    }
+
+    @Test
+    void batchDoesNotWaitForTheRevokeOfAnExpiredLease() {
+        grant(7, 10);
+        grant(8, 60);
+        byte[] request = ByteBuffer.allocate(16).putLong(7).putLong(8).array();
+        log.hold();
+        member.pass(Duration.ofSeconds(11));
+        ByteBuffer ttls = ByteBuffer.wrap(await(member.node.renewLeaseBatch(request)));
+        assertEquals(List.of(-1L, 60L), List.of(ttls.getLong(), ttls.getLong()));
+        log.release();
+        until(() -> member.node.state().lease(7).isEmpty());
+        assertEquals(0, await(member.node.renewLease(7)));
+        ttls = ByteBuffer.wrap(await(member.node.renewLeaseBatch(request)));
+        assertEquals(List.of(0L, 60L), List.of(ttls.getLong(), ttls.getLong()));
     }
 
     @Test

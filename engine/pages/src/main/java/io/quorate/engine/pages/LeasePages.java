@@ -27,11 +27,13 @@ import java.util.function.Function;
  * (LE-09, LE-11): renewals do not go through the log, and only the leader counts the time.
  */
 final class LeasePages implements HttpService {
-    /** A request names a lease and nothing else. */
+    /** A request has lease IDs and nothing else. */
     private static final int REQUEST_BYTES_MAX = 64 << 10;
 
     private static final Header PROTOBUF =
             HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "application/protobuf");
+    private static final Header BINARY =
+            HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "application/octet-stream");
 
     private final Node node;
 
@@ -41,11 +43,12 @@ final class LeasePages implements HttpService {
 
     @Override
     public void routing(HttpRules rules) {
-        rules.any("/leases", page(node::answerLeaseRenewal));
-        rules.any("/leases/internal", page(node::answerLeaseTime));
+        rules.any("/leases", page(node::answerLeaseRenewal, PROTOBUF));
+        rules.any("/leases/batch", page(node::renewLeaseBatch, BINARY));
+        rules.any("/leases/internal", page(node::answerLeaseTime, PROTOBUF));
     }
 
-    private static Handler page(Function<byte[], CompletableFuture<byte[]>> answers) {
+    private static Handler page(Function<byte[], CompletableFuture<byte[]>> answers, Header type) {
         return (request, response) -> {
             if (!request.prologue().method().equals(Method.POST)) {
                 PlainAnswers.error(
@@ -61,7 +64,7 @@ final class LeasePages implements HttpService {
                         "request body too large");
                 return;
             }
-            answer(request, response, answers, body);
+            answer(request, response, answers, body, type);
         };
     }
 
@@ -69,10 +72,10 @@ final class LeasePages implements HttpService {
             ServerRequest request,
             ServerResponse response,
             Function<byte[], CompletableFuture<byte[]>> answers,
-            byte[] body) {
+            byte[] body, Header type) {
         try {
             byte[] answer = answers.apply(body).join();
-            response.header(PROTOBUF);
+            response.header(type);
             response.send(answer);
         } catch (IllegalArgumentException e) {
             PlainAnswers.error(request, response, Status.BAD_REQUEST_400, e.getMessage());

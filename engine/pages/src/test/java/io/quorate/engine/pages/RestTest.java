@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.HexFormat;
 import io.helidon.webserver.WebServer;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.backend.memory.MemoryStorageProvider;
@@ -579,6 +580,21 @@ class RestTest {
         assertBytes(400, "error unmarshalling request\n", post("/leases", new byte[] {8}));
         assertBytes(413, "request body too large\n", post("/leases", new byte[(64 << 10) + 1]));
         assertEquals(405, send("GET", "/leases").statusCode());
+    }
+
+    @Test
+    void leaseBatchReturnsTtlsInRequestOrderAndRejectsBadSizes() throws Exception {
+        servePeers();
+        node.grantLease(-2, 100).join();
+        HexFormat hex = HexFormat.of();
+        byte[] ids = hex.parseHex("0000000000000006" + "fffffffffffffffe");
+        assertEquals(
+                "0000000000000000" + "0000000000000064",
+                hex.formatHex(post("/leases/batch", ids).body()));
+        assertBytes(200, "", post("/leases/batch", new byte[0]));
+        for (int size : new int[] {7, 4097 * 8}) {
+            assertBytes(400, "error unmarshalling request\n", post("/leases/batch", new byte[size]));
+        }
     }
 
     private static Command put(String key, long lease) {

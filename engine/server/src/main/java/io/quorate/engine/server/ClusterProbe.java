@@ -3,18 +3,19 @@ package io.quorate.engine.server;
 import static java.lang.System.Logger.Level.DEBUG;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.http.TlsLayer;
+import io.quorate.api.http.Response;
+import io.quorate.api.http.Request;
+import io.quorate.api.http.HttpClient;
 import io.quorate.api.text.LogFields;
 import io.quorate.api.text.MemberUrl;
 import io.quorate.api.tls.TlsContexts;
-import io.quorate.engine.node.PeerConnections;
 import io.quorate.engine.node.RunningCluster;
 import io.quorate.engine.state.Member;
 import io.quorate.engine.state.MemberJson;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +23,9 @@ import java.util.Optional;
 /** Asks members of a cluster what the cluster is, before this member is one of it (PE-01). */
 final class ClusterProbe {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
-    private static final int ANSWER_BYTES_MAX = 16 << 20;
+
+    /** Includes this member's own work, which is slow while its JVM is starting. */
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
     private final Duration timeout;
     private final Optional<TlsContexts> tls;
@@ -58,15 +61,18 @@ final class ClusterProbe {
     }
 
     private RunningCluster get(MemberUrl peer) throws IOException {
-        var connections = new PeerConnections(timeout, tls.map(TlsContexts::outgoing));
-        HttpURLConnection connection = connections.open(peer.text(), "/members", request -> {});
-        try (InputStream in = connection.getInputStream()) {
-            String cluster = connection.getHeaderField("X-Etcd-Cluster-ID");
-            if (cluster == null) throw new IOException("the answer names no cluster");
-            List<Member> members = MemberJson.readList(in.readNBytes(ANSWER_BYTES_MAX));
+        TlsLayer layer = tls.map(TlsContexts::outgoing).map(TlsLayer::of).orElse(TlsLayer.DEFAULT);
+        try (var client = new HttpClient(layer, timeout, 1)) {
+            Response response =
+                    client.send(peer, Request.of("GET", "/members", REQUEST_TIMEOUT).withReadTimeout(timeout));
+            if (response.status() != 200) {
+                throw new IOException("the peer responded with status " + response.status());
+            }
+            String cluster =
+                    response.header("X-Etcd-Cluster-ID")
+                            .orElseThrow(() -> new IOException("the answer names no cluster"));
+            List<Member> members = MemberJson.readList(response.body());
             return new RunningCluster(Long.parseUnsignedLong(cluster, 16), members);
-        } finally {
-            connection.disconnect();
         }
     }
 }

@@ -3,6 +3,11 @@ package io.quorate.engine.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.stream.IntStream;
+import java.util.stream.Collectors;
+import java.net.http.HttpResponse;
+import java.net.http.HttpRequest;
+import java.net.http.HttpClient;
 import com.google.protobuf.ByteString;
 
 import io.grpc.stub.StreamObserver;
@@ -67,6 +72,29 @@ final class AnyMemberServesTest extends ServerCluster {
         leader.close();
         assertEquals(600, keepAlive(asked, id));
         assertEquals(600, timeToLive(followers.getLast(), id).getGrantedTTL());
+    }
+
+    @Test
+    @Tag("LE-09")
+    void jsonRenewalsThroughAFollowerAllGetResponsesInOrder() throws Exception {
+        List<EtcdServer> servers = found("a", "b");
+        EtcdServer leader = leaderOf(servers);
+        EtcdServer follower = servers.stream().filter(s -> s != leader).findFirst().orElseThrow();
+        led(() -> lease(follower).leaseGrant(grant(600).toBuilder().setID(7).build()));
+        // More than a stream has in flight; only one of the leases exists.
+        List<Integer> ids = IntStream.rangeClosed(1, 3000).boxed().toList();
+        String body = ids.stream().map(id -> "{\"ID\":" + id + "}").collect(Collectors.joining());
+        URI url = URI.create(follower.clientUrls().getFirst().text() + "/v3/lease/keepalive");
+        var request = HttpRequest.newBuilder(url).POST(HttpRequest.BodyPublishers.ofString(body));
+        try (var client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+            List<String> lines =
+                    client.send(request.build(), HttpResponse.BodyHandlers.ofLines()).body().toList();
+            assertEquals(ids.size(), lines.size());
+            for (int id : ids) {
+                String end = "\"ID\":\"" + id + (id == 7 ? "\",\"TTL\":\"600\"}}" : "\"}}");
+                assertTrue(lines.get(id - 1).endsWith(end), lines.get(id - 1));
+            }
+        }
     }
 
     private LeaseGrpc.LeaseBlockingStub lease(EtcdServer server) {

@@ -4,13 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.time.Duration;
+import io.quorate.api.http.TlsLayer;
+import io.quorate.api.http.Request;
+import io.quorate.api.http.HttpClient;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.text.MemberUrl;
 import io.quorate.api.tls.TlsFiles;
 import io.quorate.api.tls.TlsRange;
-import io.quorate.api.tls.UnixUrl;
 import io.quorate.engine.server.ServerConfig.Cluster;
 import io.quorate.engine.server.ServerConfig.Security;
 
@@ -56,9 +59,14 @@ final class UnixPeersTest extends ServerCluster {
             var leases = LeaseGrpc.newBlockingStub(channel(server));
             assertEquals(600, led(() -> leases.leaseTimeToLive(ask)).getGrantedTTL());
         }
-        var stranger = UnixUrl.request(peers.get("a").text(), "/version", Optional.empty());
-        if (scheme.equals("unixs")) assertThrows(SSLException.class, stranger::getResponseCode);
-        else assertEquals(200, stranger.getResponseCode());
+        try (var stranger = new HttpClient(TlsLayer.DEFAULT, Duration.ofSeconds(60), 1)) {
+            Request version = Request.of("GET", "/version", Duration.ofSeconds(60));
+            if (scheme.equals("unixs")) {
+                assertThrows(SSLException.class, () -> stranger.send(peers.get("a"), version));
+            } else {
+                assertEquals(200, stranger.send(peers.get("a"), version).status());
+            }
+        }
         first.close();
         assertFalse(Files.exists(firstFile));
     }

@@ -2,6 +2,7 @@ package io.quorate.engine.tokens;
 
 import static java.lang.System.Logger.Level.WARNING;
 
+import java.util.concurrent.ConcurrentHashMap;
 import io.quorate.api.text.JsonReader;
 import io.quorate.api.text.JsonWriter;
 import io.quorate.api.text.LogFields;
@@ -26,6 +27,14 @@ final class JwtTokens implements Tokens {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.tokens");
     private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
     private static final Base64.Decoder DECODER = Base64.getUrlDecoder();
+
+    private static final int VERIFIED_MAX = 4096;
+
+    /**
+     * Claims of tokens whose signature was valid. A token is checked for every request and every
+     * lease renewal, and verifying an ECDSA signature takes milliseconds.
+     */
+    private final Map<String, Map<?, ?>> verified = new ConcurrentHashMap<>();
 
     private final JwtKeys keys;
     private final Duration ttl;
@@ -90,7 +99,9 @@ final class JwtTokens implements Tokens {
         }
     }
 
-    private Caller caller(String token) {
+    private Map<?, ?> verifiedClaims(String token) {
+        Map<?, ?> known = verified.get(token);
+        if (known != null) return known;
         String[] parts = token.split("\\.", -1);
         if (parts.length != 3) {
             throw new IllegalArgumentException(
@@ -105,6 +116,13 @@ final class JwtTokens implements Tokens {
             throw new IllegalArgumentException("token signature is invalid");
         }
         Map<?, ?> claims = json(parts[1]);
+        if (verified.size() >= VERIFIED_MAX) verified.clear();
+        verified.put(token, claims);
+        return claims;
+    }
+
+    private Caller caller(String token) {
+        Map<?, ?> claims = verifiedClaims(token);
         long now = wallClock.instant().getEpochSecond();
         if (claims.get("exp") instanceof Double end && now >= end) {
             throw new IllegalArgumentException("token has invalid claims: token is expired");

@@ -1,5 +1,6 @@
 package io.quorate.engine.node.leases;
 
+import java.nio.ByteBuffer;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 
@@ -17,7 +18,47 @@ import java.util.List;
 
 /** What members ask the leader about leases, in the messages that etcd's members use (LE-09). */
 final class LeaseMessages {
+    /** Leases in one batch, at most; the request is then 32 KiB. */
+    static final int BATCH_MAX = 4096;
+
     private LeaseMessages() {}
+
+    /**
+     * Encodes a body of {@code POST /leases/batch}, which etcd does not have: 64-bit big-endian
+     * integers. A request has lease IDs. Its response has, in the same order, the TTL in seconds, 0
+     * for an unknown lease, or a negative number if the renewal should be retried.
+     */
+    static byte[] batch(long[] values) {
+        ByteBuffer bytes = ByteBuffer.allocate(values.length * Long.BYTES);
+        bytes.asLongBuffer().put(values);
+        return bytes.array();
+    }
+
+    /**
+     * Decodes the lease IDs of a batch request.
+     *
+     * @throws IllegalArgumentException if it is malformed or too large
+     */
+    static long[] batchIds(byte[] request) {
+        if (request.length % Long.BYTES != 0 || request.length > BATCH_MAX * Long.BYTES) {
+            throw new IllegalArgumentException("error unmarshalling request");
+        }
+        return longs(request);
+    }
+
+    /** Decodes the response to a batch request with {@code count} leases. */
+    static long[] batchTtls(byte[] response, int count) throws IOException {
+        if (response.length != count * Long.BYTES) {
+            throw new IOException(response.length + " bytes of response to " + count + " renewals");
+        }
+        return longs(response);
+    }
+
+    private static long[] longs(byte[] bytes) {
+        long[] values = new long[bytes.length / Long.BYTES];
+        ByteBuffer.wrap(bytes).asLongBuffer().get(values);
+        return values;
+    }
 
     static byte[] renewal(long id) {
         return LeaseKeepAliveRequest.newBuilder().setID(id).build().toByteArray();

@@ -1,5 +1,6 @@
 package io.quorate.engine.node.leases;
 
+import java.util.function.Function;
 import io.quorate.engine.node.LeaseTime;
 import io.quorate.engine.node.Workers;
 import io.quorate.engine.node.members.PeerRequests;
@@ -25,7 +26,8 @@ import java.util.function.Supplier;
 public final class LeaseQuestions {
     private final Lessor lessor;
     private final Leadership leadership;
-    private final LeaderLeases elsewhere;
+    private final PeerRequests renewals;
+    private final PeerRequests queries;
     private final Workers workers;
     private final LongSupplier nanoTime;
     private final long requestNanos;
@@ -33,22 +35,28 @@ public final class LeaseQuestions {
     private final Queue<Question<?>> again = new ConcurrentLinkedQueue<>();
     private volatile boolean closed;
 
+    /** Null while no request was forwarded to the current leader. Guarded by this. */
+    private LeaderSession session;
+
     /**
-     * @param requests to a leader elsewhere
+     * @param renewals forwards renewals, and nothing else
+     * @param queries forwards time-to-live requests
      * @param requestNanos how long a caller waits
      * @param electionNanos how long this member is asked before it is looked for a leader again
      */
     public LeaseQuestions(
             Lessor lessor,
             Leadership leadership,
-            PeerRequests requests,
+            PeerRequests renewals,
+            PeerRequests queries,
             Workers workers,
             LongSupplier nanoTime,
             long requestNanos,
             long electionNanos) {
         this.lessor = lessor;
         this.leadership = leadership;
-        this.elsewhere = new LeaderLeases(requests);
+        this.renewals = renewals;
+        this.queries = queries;
         this.workers = workers;
         this.nanoTime = nanoTime;
         this.requestNanos = requestNanos;
@@ -67,7 +75,7 @@ public final class LeaseQuestions {
 
     /** As {@link Lessor#renew}, by the leader of the moment. */
     CompletableFuture<Long> renew(long id) {
-        return ask(giveUp -> lessor.renew(id, giveUp), leader -> elsewhere.renew(leader, id));
+        return ask(giveUp -> lessor.renew(id, giveUp), leader -> leader.renew(id));
     }
 
     /**
@@ -77,14 +85,10 @@ public final class LeaseQuestions {
     CompletableFuture<Optional<LeaseTime>> timeToLive(long id) {
         return ask(
                 giveUp -> lessor.timeToLive(id, giveUp),
-                leader -> {
-                    Optional<LeaseTime> time = elsewhere.timeToLive(leader, id);
-                    leadership.caughtUp.get().join();
-                    return time;
-                });
+                leader -> leader.timeToLive(id).thenCompose(time -> leadership.caughtUp.get().thenApply(point -> time)));
     }
 
-    private <T> CompletableFuture<T> ask(LongFunction<CompletableFuture<T>> here, There<T> there) {
+    private <T> CompletableFuture<T> ask(LongFunction<CompletableFuture<T>> here, Function<LeaderSession, CompletableFuture<T>> there) {
         var question =
                 new Question<>(
                         here,
@@ -97,6 +101,7 @@ public final class LeaseQuestions {
 
     /** A tick of raft's clock. Any thread. */
     void tick() {
+        closeStaleSession();
         for (int left = again.size(); left > 0; left--) {
             Question<?> question = again.poll();
             if (question == null) {
@@ -125,18 +130,28 @@ public final class LeaseQuestions {
             if (leader.isEmpty()) {
                 later(question, EtcdError.NO_LEADER);
             } else {
-                workers.execute("ask-leader", () -> askThere(question, leader.get()));
+                question.there
+                        .apply(session(leader.get()))
+                        .whenComplete((answer, thrown) -> heard(question, answer, thrown));
             }
         }
     }
 
-    private <T> void askThere(Question<T> question, Member leader) {
-        try {
-            question.answer.complete(question.there.ask(leader));
-        } catch (IOException e) {
-            later(question, EtcdError.TIMEOUT);
-        } catch (CompletionException | EtcdException e) {
-            heard(question, null, e);
+    private synchronized LeaderSession session(Member leader) {
+        if (session != null && session.isWith(leader)) return session;
+        if (session != null) session.close();
+        session =
+                new LeaderSession(
+                        leader, renewals, queries, task -> workers.execute("ask-leader", task));
+        return session;
+    }
+
+    /** Aborts the requests to a member that is no longer the leader; they are then retried. */
+    private synchronized void closeStaleSession() {
+        if (session == null) return;
+        if (closed || leadership.leader.get().filter(session::isWith).isEmpty()) {
+            session.close();
+            session = null;
         }
     }
 
@@ -144,6 +159,8 @@ public final class LeaseQuestions {
         Throwable cause = thrown instanceof CompletionException e ? e.getCause() : thrown;
         if (cause == null) {
             question.answer.complete(answer);
+        } else if (cause instanceof IOException) {
+            later(question, EtcdError.TIMEOUT);
         } else if (cause instanceof EtcdException e && isOfTheLeader(e.error())) {
             later(question, e.error());
         } else {
@@ -170,14 +187,9 @@ public final class LeaseQuestions {
         }
     }
 
-    /** Asks a leader elsewhere; blocks. */
-    private interface There<T> {
-        T ask(Member leader) throws IOException;
-    }
-
     private record Question<T>(
             LongFunction<CompletableFuture<T>> here,
-            There<T> there,
+            Function<LeaderSession, CompletableFuture<T>> there,
             long giveUp,
             CompletableFuture<T> answer) {}
 }

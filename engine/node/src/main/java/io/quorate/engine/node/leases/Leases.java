@@ -1,5 +1,6 @@
 package io.quorate.engine.node.leases;
 
+import java.util.Arrays;
 import io.quorate.engine.node.LeaseTime;
 import io.quorate.engine.node.NodeConfig;
 import io.quorate.engine.state.Caller;
@@ -21,6 +22,9 @@ import java.util.function.LongSupplier;
  * member only while this one does. Any thread.
  */
 public final class Leases {
+    /** In the response to a batch: the follower should retry this renewal. */
+    private static final long RETRY = -1;
+
     private final NodeConfig config;
     private final StateMachine state;
     private final LongSupplier ids;
@@ -93,6 +97,28 @@ public final class Leases {
                     }
                     return LeaseMessages.renewalAnswer(id, ttl);
                 });
+    }
+
+    /** As {@link io.quorate.engine.node.Node#renewLeaseBatch}. */
+    public CompletableFuture<byte[]> renewBatch(byte[] request) {
+        long[] batch = LeaseMessages.batchIds(request);
+        return asLeader()
+                .thenCompose(leads -> {
+                    long giveUp = giveUp();
+                    List<CompletableFuture<Long>> ttls =
+                            Arrays.stream(batch).mapToObj(id -> renewOrDefer(id, giveUp)).toList();
+                    return CompletableFuture.allOf(ttls.toArray(CompletableFuture<?>[]::new))
+                            .thenApply(all ->
+                                    ttls.stream().mapToLong(CompletableFuture::join).toArray());
+                })
+                .thenApply(LeaseMessages::batch);
+    }
+
+    /** A batch mixes clients, so one lease must neither fail it nor make it wait for a revoke. */
+    private CompletableFuture<Long> renewOrDefer(long id, long giveUp) {
+        return lessor.awaitsRevoke(id)
+                ? CompletableFuture.completedFuture(RETRY)
+                : lessor.renew(id, giveUp).exceptionally(failure -> RETRY);
     }
 
     /** As {@link io.quorate.engine.node.Node#answerLeaseTime}. */

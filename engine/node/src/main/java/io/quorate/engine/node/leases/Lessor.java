@@ -220,6 +220,13 @@ public final class Lessor implements Loop {
         return renew(tenure, id, giveUp);
     }
 
+    /** Returns whether a lease has expired but is not revoked yet, so that a renewal would wait. */
+    boolean awaitsRevoke(long id) {
+        Tenure tenure = serving;
+        LeaseTimer timer = tenure == null ? null : tenure.timer(id);
+        return timer != null && timer.isDue(nanoTime.getAsLong());
+    }
+
     private CompletableFuture<Long> renew(Tenure tenure, long id, long giveUp) {
         LeaseTimer timer = tenure.timer(id);
         if (tenure.hasEnded()) {

@@ -1,47 +1,70 @@
 package io.quorate.engine.node.members;
 
-import io.quorate.api.tls.UnixUrl;
-import io.quorate.engine.node.PeerConnections;
+import io.quorate.api.http.HttpClient;
+import io.quorate.api.http.Request;
+import io.quorate.api.http.Response;
+import io.quorate.api.http.TlsLayer;
+import io.quorate.api.text.BadValue;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.engine.state.Member;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.net.HttpURLConnection;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
+import java.net.MalformedURLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
 import javax.net.ssl.SSLSocketFactory;
 
-/** Requests to the pages of other members' peer addresses. They block. Any thread. */
-public final class PeerRequests {
-    private static final int TEXT_BYTES_MAX = 64 << 10;
+/**
+ * Sends HTTP requests to the peer URLs of other members over pooled connections. All requests
+ * block, and an interrupt aborts them. Thread-safe.
+ */
+public final class PeerRequests implements AutoCloseable {
+    /** Connections to one peer URL, at most. */
+    public static final int CONNECTIONS_MAX = 32;
 
-    /** The keys of a lease may be in it. */
-    private static final int ANSWER_BYTES_MAX = 100 << 20;
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
-    private final PeerConnections connections;
+    /** Members request no keys from each other, so all responses are short. */
+    private static final int RESPONSE_BYTES_MAX = 1 << 20;
+
+    private final Duration timeout;
+    private final TlsLayer tls;
+    private HttpClient client;
+    private boolean closed;
+
+    /** By member ID, the peer URL to try first, where it is not the member's first. */
+    private final Map<Long, String> preferredUrls = new ConcurrentHashMap<>();
 
     /**
-     * @param timeout for a connection and for each part of an answer
-     * @param secure for URLs with https; empty for the JVM's own
+     * @param timeout for a request to one URL, including the wait for a connection
+     * @param secure for URLs with TLS; empty to use the system's trust store
      */
     public PeerRequests(Duration timeout, Optional<SSLSocketFactory> secure) {
-        this.connections = new PeerConnections(timeout, secure);
+        this.timeout = timeout;
+        this.tls = secure.map(TlsLayer::of).orElse(TlsLayer.DEFAULT);
     }
 
-    /** An answer other than 200. */
+    /** A response with a status other than 200. */
     public static final class Refused extends IOException {
         private static final long serialVersionUID = 1;
 
+        private final int status;
         private final String text;
 
         Refused(int status, String text) {
             super("the member answered " + status + ": " + text);
+            this.status = status;
             this.text = text;
+        }
+
+        /** Returns the status code. */
+        public int status() {
+            return status;
         }
 
         /** What it says, without white space around it. */
@@ -50,52 +73,44 @@ public final class PeerRequests {
         }
     }
 
-    /**
-     * @throws Refused for any answer but 200
-     * @throws IOException when there is none
-     */
-    public byte[] get(String url, String page, Map<String, String> headers) throws IOException {
-        HttpURLConnection connection =
-                connections.open(
-                        url, page, request -> headers.forEach(request::setRequestProperty));
-        try {
-            return answer(connection);
-        } finally {
-            connection.disconnect();
-        }
-    }
-
-    /** As {@link #get(String, String, Map)}, with JSON in the body and for a short answer. */
-    public byte[] get(String url, String page, String json, Map<String, String> headers)
-            throws IOException {
-        if (UnixUrl.of(url).isPresent()) {
-            // Unlike those of the JDK, these connections leave a GET with a body a GET.
-            HttpURLConnection connection =
-                    connections.open(
-                            url, page, request -> headers.forEach(request::setRequestProperty));
-            connection.getOutputStream().write(json.getBytes(StandardCharsets.UTF_8));
-            return answer(connection);
-        }
-        return GetWithBody.ask(
-                URI.create(url + page),
-                json,
-                headers,
-                (int) connections.timeout().toMillis(),
-                connections.secure());
+    /** Creates a request with the default timeout; the path begins with a slash. */
+    public Request request(String method, String path) {
+        return Request.of(method, path, timeout);
     }
 
     /**
-     * As {@link #post(String, String, byte[], Map)}, at the first peer URL of a member that
-     * answers.
+     * Sends a request to one peer URL and returns the response body.
      *
-     * @param page with a slash in front
+     * @throws Refused for any status but 200
+     * @throws IOException if there is no response, or the URL is invalid
      */
-    public byte[] post(Member member, String page, byte[] body, Map<String, String> headers)
-            throws IOException {
+    public byte[] send(String url, Request request) throws IOException {
+        MemberUrl origin;
+        try {
+            origin = MemberUrl.parse(url);
+        } catch (BadValue e) {
+            throw new MalformedURLException(e.getMessage());
+        }
+        Response response = client().send(origin, request.withResponseBytesMax(RESPONSE_BYTES_MAX));
+        if (response.status() != 200) throw new Refused(response.status(), response.text().strip());
+        return response.body();
+    }
+
+    /**
+     * Tries the peer URLs of a member until one responds, beginning with the one that last did.
+     *
+     * @throws Refused for any status but 200
+     * @throws IOException if no URL responds
+     */
+    public byte[] send(Member member, Request request) throws IOException {
+        List<String> urls = new ArrayList<>(member.peerUrls());
+        String preferred = preferredUrls.get(member.id());
+        if (urls.remove(preferred)) urls.addFirst(preferred);
         IOException last = new IOException("the member has no peer URL");
-        for (String url : member.peerUrls()) {
+        for (int i = 0; i < urls.size() && !Thread.currentThread().isInterrupted(); i++) {
+            if (i > 0) preferredUrls.put(member.id(), urls.get(i));
             try {
-                return post(url, page, body, headers);
+                return send(urls.get(i), request);
             } catch (Refused e) {
                 throw e;
             } catch (IOException e) {
@@ -105,46 +120,17 @@ public final class PeerRequests {
         throw last;
     }
 
-    /**
-     * @throws Refused for any answer but 200
-     * @throws IOException when there is none
-     */
-    private byte[] post(String url, String page, byte[] body, Map<String, String> headers)
-            throws IOException {
-        HttpURLConnection connection =
-                connections.open(
-                        url,
-                        page,
-                        request -> {
-                            headers.forEach(request::setRequestProperty);
-                            request.setRequestProperty("Content-Type", "application/protobuf");
-                            request.setFixedLengthStreamingMode(body.length);
-                            request.setRequestMethod("POST");
-                            request.setDoOutput(true);
-                        });
-        try {
-            try (OutputStream out = connection.getOutputStream()) {
-                out.write(body);
-            }
-            return answer(connection);
-        } finally {
-            connection.disconnect();
-        }
+    /** Created on first use, so that a member without peers does not load the HTTP library. */
+    private synchronized HttpClient client() throws IOException {
+        if (closed) throw new IOException("this member is stopping");
+        if (client == null) client = new HttpClient(tls, CONNECT_TIMEOUT, CONNECTIONS_MAX);
+        return client;
     }
 
-    private static byte[] answer(HttpURLConnection connection) throws IOException {
-        int status = connection.getResponseCode();
-        if (status != HttpURLConnection.HTTP_OK) {
-            throw new Refused(status, text(connection.getErrorStream()));
-        }
-        try (InputStream in = connection.getInputStream()) {
-            return in.readNBytes(ANSWER_BYTES_MAX);
-        }
-    }
-
-    private static String text(InputStream body) throws IOException {
-        return body == null
-                ? ""
-                : new String(body.readNBytes(TEXT_BYTES_MAX), StandardCharsets.UTF_8).strip();
+    /** Closes all connections; requests in flight and later requests fail. */
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (client != null) client.close();
     }
 }

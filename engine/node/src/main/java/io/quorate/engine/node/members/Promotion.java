@@ -2,6 +2,7 @@ package io.quorate.engine.node.members;
 
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.http.Request;
 import io.quorate.api.text.LogFields;
 import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.state.Command;
@@ -25,8 +26,6 @@ import java.util.function.Consumer;
  */
 public final class Promotion {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
-
-    private static final byte[] NOTHING = {};
 
     /** By what the leader's page says, which is not always what clients are told. */
     private static final Map<String, EtcdError> REFUSALS =
@@ -134,12 +133,10 @@ public final class Promotion {
      */
     private void ask(Member leader, long learner, String token) throws IOException {
         String page = "/members/promote/" + Long.toUnsignedString(learner);
+        Request request = requests.request("POST", page);
         try {
-            requests.post(
-                    leader,
-                    page,
-                    NOTHING,
-                    token.isEmpty() ? Map.of() : Map.of("Authorization", token));
+            requests.send(
+                    leader, token.isEmpty() ? request : request.withHeader("Authorization", token));
         } catch (PeerRequests.Refused e) {
             EtcdError error = REFUSALS.get(e.text());
             if (error == null) {

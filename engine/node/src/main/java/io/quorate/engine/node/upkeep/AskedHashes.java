@@ -2,6 +2,7 @@ package io.quorate.engine.node.upkeep;
 
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.http.Request;
 import io.quorate.api.text.JsonReader;
 import io.quorate.api.text.LogFields;
 import io.quorate.engine.node.members.PeerRequests;
@@ -79,15 +80,16 @@ public final class AskedHashes implements PeerHashes {
     /** Asks with this JSON as the body, or without one if it is empty. */
     private <T> T ask(Member member, String page, String json, Reader<T> reader)
             throws IOException {
-        Map<String, String> header =
-                Map.of("X-Etcd-Cluster-ID", Long.toHexString(identity.clusterId()));
+        Request request =
+                requests.request("GET", page)
+                        .withHeader("X-Etcd-Cluster-ID", Long.toHexString(identity.clusterId()));
+        if (!json.isEmpty()) {
+            request = request.withBody("application/json", json.getBytes(StandardCharsets.UTF_8));
+        }
         String last = "it has no peer URL";
         for (String url : member.peerUrls()) {
             try {
-                byte[] answer =
-                        json.isEmpty()
-                                ? requests.get(url, page, header)
-                                : requests.get(url, page, json, header);
+                byte[] answer = requests.send(url, request);
                 return reader.read(new String(answer, StandardCharsets.UTF_8));
             } catch (PeerRequests.Refused e) {
                 // A member of etcd has no page for the hash of its tree, which is no fault.

@@ -1,0 +1,99 @@
+package io.quorate.api.http;
+
+import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * An HTTP request with its limits. Immutable, provided that the body is not modified.
+ *
+ * @param method such as {@code GET}; every method may have a body
+ * @param target path and query, percent-encoded, with a leading slash (RFC 9112, section 3.2.1)
+ * @param headers without {@code Host} and {@code Content-Length}, which the client adds
+ * @param body empty for none
+ * @param idempotent whether the server may receive the request twice (RFC 9110, section 9.2.2)
+ * @param readTimeout limit for each wait for bytes from the server; zero for none
+ * @param headerTimeout limit until the response headers have arrived
+ * @param timeout limit until the whole response has arrived; this and the header timeout include the wait for a
+ *     connection
+ * @param responseBytesMax limit for the response body
+ */
+public record Request(
+        String method,
+        String target,
+        Map<String, String> headers,
+        byte[] body,
+        boolean idempotent,
+        Duration readTimeout,
+        Duration headerTimeout,
+        Duration timeout,
+        int responseBytesMax) {
+    private static final int DEFAULT_RESPONSE_BYTES_MAX = 16 << 20;
+
+    /**
+     * Validates the target.
+     *
+     * @throws IllegalArgumentException if it contains a space or a control character
+     */
+    public Request {
+        if (target.chars().anyMatch(c -> c <= ' ' || c == 0x7f)) {
+            throw new IllegalArgumentException(
+                    "the request target contains a space or a control character");
+        }
+        headers = Collections.unmodifiableMap(new LinkedHashMap<>(headers));
+    }
+
+    /** Creates a request without a body, idempotent if it is a GET, for a response of 16 MiB. */
+    public static Request of(String method, String target, Duration timeout) {
+        return new Request(
+                method,
+                target,
+                Map.of(),
+                new byte[0],
+                method.equals("GET"),
+                Duration.ZERO,
+                timeout,
+                timeout,
+                DEFAULT_RESPONSE_BYTES_MAX);
+    }
+
+    /** Returns a copy with one more header. */
+    public Request withHeader(String name, String value) {
+        Map<String, String> more = new LinkedHashMap<>(headers);
+        more.put(name, value);
+        return new Request(
+                method, target, more, body, idempotent, readTimeout, headerTimeout, timeout, responseBytesMax);
+    }
+
+    /** Returns a copy with a body of the given media type. */
+    public Request withBody(String type, byte[] bytes) {
+        Map<String, String> typed = withHeader("Content-Type", type).headers;
+        return new Request(
+                method, target, typed, bytes, idempotent, readTimeout, headerTimeout, timeout, responseBytesMax);
+    }
+
+    /** Returns a copy that may use a pooled connection and may be sent twice. */
+    public Request asIdempotent() {
+        return new Request(
+                method, target, headers, body, true, readTimeout, headerTimeout, timeout, responseBytesMax);
+    }
+
+    /** Returns a copy that fails when the server is silent for the given time. */
+    public Request withReadTimeout(Duration limit) {
+        return new Request(
+                method, target, headers, body, idempotent, limit, headerTimeout, timeout, responseBytesMax);
+    }
+
+    /** Returns a copy with a shorter limit for the response headers. */
+    public Request withHeaderTimeout(Duration limit) {
+        return new Request(
+                method, target, headers, body, idempotent, readTimeout, limit, timeout, responseBytesMax);
+    }
+
+    /** Returns a copy with another limit for the response body, in bytes. */
+    public Request withResponseBytesMax(int limit) {
+        return new Request(
+                method, target, headers, body, idempotent, readTimeout, headerTimeout, timeout, limit);
+    }
+}
