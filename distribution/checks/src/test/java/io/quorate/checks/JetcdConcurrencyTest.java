@@ -57,7 +57,7 @@ final class JetcdConcurrencyTest {
                 JetcdConcurrencyTest::locks);
     }
 
-    private static void locks(JetcdStory story) {
+    static void locks(JetcdStory story) {
         Lock locks = story.client().getLockClient();
         long first = story.lease();
         long second = story.lease();
@@ -128,7 +128,7 @@ final class JetcdConcurrencyTest {
                 JetcdConcurrencyTest::elections);
     }
 
-    private static void elections(JetcdStory story) {
+    static void elections(JetcdStory story) {
         Election elections = story.client().getElectionClient();
         Observer observer = new Observer();
         long first = story.lease();

@@ -63,7 +63,7 @@ final class JetcdLeaseTest {
                 JetcdLeaseTest::grantsAndRevokes);
     }
 
-    private static void grantsAndRevokes(JetcdStory story) {
+    static void grantsAndRevokes(JetcdStory story) {
         Lease leases = story.client().getLeaseClient();
         KV kv = story.client().getKVClient();
         story.print("grant 60", leases.grant(60), LeaseGrantResponse::getTTL);

@@ -62,14 +62,19 @@ final class JetcdSessionTest {
 
     private static List<String> session(Member member) {
         try (Client client = Client.builder().endpoints("http://" + member.endpoint()).build()) {
-            Printer printer = new Printer(client.getKVClient());
-            puts(printer);
-            gets(printer);
-            txns(printer);
-            deletes(printer);
-            compactions(printer);
-            return printer.lines;
+            return session(client);
         }
+    }
+
+    /** Runs the session on a store at revision 1 and returns a line for each response. */
+    static List<String> session(Client client) {
+        Printer printer = new Printer(client.getKVClient());
+        puts(printer);
+        gets(printer);
+        txns(printer);
+        deletes(printer);
+        compactions(printer);
+        return printer.lines;
     }
 
     private static void puts(Printer printer) {

@@ -35,11 +35,13 @@ final class JetcdStory {
 
     private final Member member;
     private final Client client;
+    private final long firstRevision;
     private final List<String> lines = new ArrayList<>();
 
-    private JetcdStory(Member member, Client client) {
+    private JetcdStory(Member member, Client client, long firstRevision) {
         this.member = member;
         this.client = client;
+        this.firstRevision = firstRevision;
     }
 
     /** Plays the plot against our server and then a real etcd, each new and started with flags. */
@@ -54,12 +56,22 @@ final class JetcdStory {
             throws Exception {
         Member member = members.start(name, executable, flags);
         try (Client client = Client.builder().endpoints(uri(member)).build()) {
-            JetcdStory story = new JetcdStory(member, client);
-            plot.play(story);
-            return String.join("\n", story.lines) + "\n";
+            return play(member, client, 1, plot);
         } finally {
             member.kill();
         }
+    }
+
+    /**
+     * Plays the plot on a running server and returns its lines.
+     *
+     * @param firstRevision where {@link #event} begins to watch
+     */
+    static String play(Member member, Client client, long firstRevision, Plot plot)
+            throws Exception {
+        JetcdStory story = new JetcdStory(member, client, firstRevision);
+        plot.play(story);
+        return String.join("\n", story.lines) + "\n";
     }
 
     private static String uri(Member member) {
@@ -114,7 +126,7 @@ final class JetcdStory {
                 client.getWatchClient()
                         .watch(
                                 key,
-                                WatchOption.builder().withRevision(1).build(),
+                                WatchOption.builder().withRevision(firstRevision).build(),
                                 Watch.listener(
                                         response ->
                                                 response.getEvents().stream()

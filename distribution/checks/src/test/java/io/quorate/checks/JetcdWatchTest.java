@@ -43,23 +43,33 @@ final class JetcdWatchTest {
 
     private static List<String> session(Member member) throws Exception {
         try (Client client = Client.builder().endpoints("http://" + member.endpoint()).build()) {
-            KV kv = client.getKVClient();
-            List<String> lines = new ArrayList<>();
-            put(kv, "a", "1");
-            put(kv, "a", "2");
-            kv.delete(bytes("a")).get();
-            put(kv, "b", "1");
-            put(kv, "a", "3");
-            put(kv, "z", END);
-            var all = WatchOption.builder().withRange(bytes("zz"));
-            lines.addAll(watch(client, all.withRevision(1).build()));
-            lines.addAll(watch(client, all.withRevision(3).withPrevKV(true).build()));
-            lines.addAll(watch(client, all.withNoPut(false).withNoDelete(true).build()));
-            kv.compact(4).get();
-            lines.addAll(watch(client, all.withRevision(4).build()));
-            lines.addAll(watch(client, all.withRevision(2).build()));
-            return lines;
+            return session(client, client.getKVClient(), 0);
         }
+    }
+
+    /**
+     * Runs the session on an empty store and returns a line for each event.
+     *
+     * @param admin may compact
+     * @param base the number of revisions that earlier writes have used
+     */
+    static List<String> session(Client client, KV admin, long base) throws Exception {
+        KV kv = client.getKVClient();
+        List<String> lines = new ArrayList<>();
+        put(kv, "a", "1");
+        put(kv, "a", "2");
+        kv.delete(bytes("a")).get();
+        put(kv, "b", "1");
+        put(kv, "a", "3");
+        put(kv, "z", END);
+        var all = WatchOption.builder().withRange(bytes("zz"));
+        lines.addAll(watch(client, all.withRevision(base + 1).build()));
+        lines.addAll(watch(client, all.withRevision(base + 3).withPrevKV(true).build()));
+        lines.addAll(watch(client, all.withNoPut(false).withNoDelete(true).build()));
+        admin.compact(base + 4).get();
+        lines.addAll(watch(client, all.withRevision(base + 4).build()));
+        lines.addAll(watch(client, all.withRevision(base + 2).build()));
+        return lines;
     }
 
     private static void put(KV kv, String key, String value) throws Exception {

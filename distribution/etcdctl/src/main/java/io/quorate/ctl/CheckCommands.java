@@ -1,16 +1,14 @@
 package io.quorate.ctl;
 
-import io.quorate.api.text.BadValue;
-import io.quorate.api.http.TlsLayer;
-import io.quorate.api.http.Request;
-import io.quorate.api.http.HttpUrl;
-import io.quorate.api.http.HttpClient;
 import com.google.protobuf.ByteString;
 
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.ClientConfig;
 import io.quorate.api.client.Retry;
-import io.quorate.api.client.Tls;
+import io.quorate.api.http.HttpClient;
+import io.quorate.api.http.HttpUrl;
+import io.quorate.api.http.Request;
+import io.quorate.api.http.TlsLayer;
 import io.quorate.api.proto.CompactionRequest;
 import io.quorate.api.proto.DefragmentRequest;
 import io.quorate.api.proto.DeleteRangeRequest;
@@ -19,6 +17,7 @@ import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.text.BadValue;
 import io.quorate.api.text.Bytes;
 import io.quorate.api.text.GoText;
 import io.quorate.cli.Command;
@@ -30,7 +29,6 @@ import io.quorate.cli.Invocation;
 import io.quorate.cli.Terminal;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +40,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-
 
 /** {@code check perf} and {@code check datascale} (CT-56, CT-57). */
 final class CheckCommands {

@@ -1,21 +1,20 @@
 package io.quorate.proxy;
 
-import io.quorate.api.text.BadValue;
-import java.time.Duration;
-import io.quorate.api.http.TlsLayer;
-import io.quorate.api.http.Response;
-import io.quorate.api.http.Request;
-import io.quorate.api.http.HttpUrl;
-import io.quorate.api.http.HttpClient;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.Tls;
+import io.quorate.api.http.HttpClient;
+import io.quorate.api.http.HttpUrl;
+import io.quorate.api.http.Request;
+import io.quorate.api.http.Response;
+import io.quorate.api.http.TlsLayer;
+import io.quorate.api.text.BadValue;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-
 
 /** Pages of plain HTTP that members serve. Any thread. */
 final class MemberPages {
@@ -55,7 +54,8 @@ final class MemberPages {
                 tls.map(files -> TlsLayer.of(files::context, files.serverName()))
                         .orElse(TlsLayer.DEFAULT);
         Request request =
-                Request.of("GET", url.resolve(path), REQUEST_TIMEOUT).withReadTimeout(SILENCE_TIMEOUT);
+                Request.of("GET", url.resolve(path), REQUEST_TIMEOUT)
+                        .withReadTimeout(SILENCE_TIMEOUT);
         try (var http = new HttpClient(layer, SILENCE_TIMEOUT, 1)) {
             Response response = http.send(url.origin(), request);
             if (response.status() != 200) {

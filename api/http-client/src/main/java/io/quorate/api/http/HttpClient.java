@@ -1,6 +1,7 @@
 package io.quorate.api.http;
 
 import io.quorate.api.text.MemberUrl;
+
 import org.apache.hc.core5.io.CloseMode;
 import org.apache.hc.core5.pool.PoolEntry;
 import org.apache.hc.core5.pool.PoolReusePolicy;
@@ -108,7 +109,8 @@ public final class HttpClient implements AutoCloseable {
         }
     }
 
-    private Connection replaceConnection(PoolEntry<MemberUrl, Connection> entry) throws IOException {
+    private Connection replaceConnection(PoolEntry<MemberUrl, Connection> entry)
+            throws IOException {
         entry.discardConnection(CloseMode.IMMEDIATE);
         Connection connection = new Connection(entry.getRoute(), proxy, tls, connectTimeout);
         entry.assignConnection(connection);

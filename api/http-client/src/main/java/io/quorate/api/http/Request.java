@@ -15,8 +15,8 @@ import java.util.Map;
  * @param idempotent whether the server may receive the request twice (RFC 9110, section 9.2.2)
  * @param readTimeout limit for each wait for bytes from the server; zero for none
  * @param headerTimeout limit until the response headers have arrived
- * @param timeout limit until the whole response has arrived; this and the header timeout include the wait for a
- *     connection
+ * @param timeout limit until the whole response has arrived; this and the header timeout include
+ *     the wait for a connection
  * @param responseBytesMax limit for the response body
  */
 public record Request(
@@ -63,37 +63,85 @@ public record Request(
         Map<String, String> more = new LinkedHashMap<>(headers);
         more.put(name, value);
         return new Request(
-                method, target, more, body, idempotent, readTimeout, headerTimeout, timeout, responseBytesMax);
+                method,
+                target,
+                more,
+                body,
+                idempotent,
+                readTimeout,
+                headerTimeout,
+                timeout,
+                responseBytesMax);
     }
 
     /** Returns a copy with a body of the given media type. */
     public Request withBody(String type, byte[] bytes) {
         Map<String, String> typed = withHeader("Content-Type", type).headers;
         return new Request(
-                method, target, typed, bytes, idempotent, readTimeout, headerTimeout, timeout, responseBytesMax);
+                method,
+                target,
+                typed,
+                bytes,
+                idempotent,
+                readTimeout,
+                headerTimeout,
+                timeout,
+                responseBytesMax);
     }
 
     /** Returns a copy that may use a pooled connection and may be sent twice. */
     public Request asIdempotent() {
         return new Request(
-                method, target, headers, body, true, readTimeout, headerTimeout, timeout, responseBytesMax);
+                method,
+                target,
+                headers,
+                body,
+                true,
+                readTimeout,
+                headerTimeout,
+                timeout,
+                responseBytesMax);
     }
 
     /** Returns a copy that fails when the server is silent for the given time. */
     public Request withReadTimeout(Duration limit) {
         return new Request(
-                method, target, headers, body, idempotent, limit, headerTimeout, timeout, responseBytesMax);
+                method,
+                target,
+                headers,
+                body,
+                idempotent,
+                limit,
+                headerTimeout,
+                timeout,
+                responseBytesMax);
     }
 
     /** Returns a copy with a shorter limit for the response headers. */
     public Request withHeaderTimeout(Duration limit) {
         return new Request(
-                method, target, headers, body, idempotent, readTimeout, limit, timeout, responseBytesMax);
+                method,
+                target,
+                headers,
+                body,
+                idempotent,
+                readTimeout,
+                limit,
+                timeout,
+                responseBytesMax);
     }
 
     /** Returns a copy with another limit for the response body, in bytes. */
     public Request withResponseBytesMax(int limit) {
         return new Request(
-                method, target, headers, body, idempotent, readTimeout, headerTimeout, timeout, limit);
+                method,
+                target,
+                headers,
+                body,
+                idempotent,
+                readTimeout,
+                headerTimeout,
+                timeout,
+                limit);
     }
 }

@@ -1,6 +1,5 @@
 package io.quorate.api.http;
 
-import javax.net.ssl.SSLContext;
 import io.quorate.api.tls.ClientContext;
 
 import java.io.IOException;
@@ -8,6 +7,7 @@ import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.util.Optional;
 
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 
@@ -19,7 +19,11 @@ import javax.net.ssl.SSLSocketFactory;
 public interface TlsLayer {
     /** Trusts the system's certificate authorities and presents no client certificate. */
     TlsLayer DEFAULT =
-            of(() -> ClientContext.of(Optional.empty(), Optional.empty(), Optional.empty(), false), Optional.empty());
+            of(
+                    () ->
+                            ClientContext.of(
+                                    Optional.empty(), Optional.empty(), Optional.empty(), false),
+                    Optional.empty());
 
     /** Creates the TLS context of one connection, for example from PEM files. */
     @FunctionalInterface

@@ -80,7 +80,9 @@ class HttpClientTest {
                 ca, "-----BEGIN CERTIFICATE-----\n" + der + "\n-----END CERTIFICATE-----\n");
         trusting =
                 TlsLayer.of(
-                        () -> ClientContext.of(Optional.of(ca), Optional.empty(), Optional.empty(), false),
+                        () ->
+                                ClientContext.of(
+                                        Optional.of(ca), Optional.empty(), Optional.empty(), false),
                         Optional.empty());
     }
 
@@ -119,7 +121,9 @@ class HttpClientTest {
         MemberUrl url = serve("http", (self, socket) -> self.respondToAll(socket, OK));
         List<Future<Response>> responses = new ArrayList<>();
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (int i = 0; i < 200; i++) responses.add(threads.submit(() -> client.send(url, GET)));
+            for (int i = 0; i < 200; i++) {
+                responses.add(threads.submit(() -> client.send(url, GET)));
+            }
         }
         for (Future<Response> response : responses) assertEquals("ok", response.get().text());
         assertTrue(server.connections.size() <= POOL, server.connections::toString);
@@ -180,7 +184,9 @@ class HttpClientTest {
     void everyTimeoutEndsTheWaitForASilentServer(String scheme) throws IOException {
         server =
                 new ScriptedServer(
-                        scheme, directory, (self, socket) -> socket.getInputStream().readAllBytes());
+                        scheme,
+                        directory,
+                        (self, socket) -> socket.getInputStream().readAllBytes());
         for (Request request :
                 List.of(
                         Request.of("GET", "/", SHORT),
@@ -196,11 +202,13 @@ class HttpClientTest {
                 serve(
                         "http",
                         (self, socket) -> {
-                            byte[] interim = "HTTP/1.1 102 Wait\r\n\r\n".getBytes(StandardCharsets.UTF_8);
+                            byte[] interim =
+                                    "HTTP/1.1 102 Wait\r\n\r\n".getBytes(StandardCharsets.UTF_8);
                             while (true) socket.getOutputStream().write(interim);
                         });
         assertThrows(
-                SocketTimeoutException.class, () -> client.send(url, Request.of("GET", "/", SHORT)));
+                SocketTimeoutException.class,
+                () -> client.send(url, Request.of("GET", "/", SHORT)));
     }
 
     @ParameterizedTest
@@ -213,13 +221,15 @@ class HttpClientTest {
             for (int i = 0; i < POOL; i++) {
                 var outcome = new CompletableFuture<>();
                 outcomes.add(outcome);
-                threads.add(Thread.ofPlatform().start(() -> {
-                    try {
-                        outcome.complete(client.send(url, GET));
-                    } catch (IOException e) {
-                        outcome.complete(e);
-                    }
-                }));
+                threads.add(
+                        Thread.ofPlatform()
+                                .start(() -> {
+                                    try {
+                                        outcome.complete(client.send(url, GET));
+                                    } catch (IOException e) {
+                                        outcome.complete(e);
+                                    }
+                                }));
                 server.requests.take();
             }
             var full =
@@ -309,7 +319,8 @@ class HttpClientTest {
             Future<Response> inFlight = threads.submit(() -> client.send(url, GET));
             server.requests.take();
             client.close();
-            assertInstanceOf(IOException.class, assertThrows(Exception.class, inFlight::get).getCause());
+            assertInstanceOf(
+                    IOException.class, assertThrows(Exception.class, inFlight::get).getCause());
         }
         assertThrows(IOException.class, () -> client.send(url, GET));
     }

@@ -56,13 +56,14 @@ final class ScriptedServer implements AutoCloseable {
             while (true) {
                 Socket socket = new ChannelSocket(listener.accept());
                 connections.add(socket);
-                Thread.ofVirtual().start(() -> {
-                    try (socket) {
-                        script.serve(this, socket);
-                    } catch (Exception e) {
-                        // The client has closed the connection.
-                    }
-                });
+                Thread.ofVirtual()
+                        .start(() -> {
+                            try (socket) {
+                                script.serve(this, socket);
+                            } catch (Exception e) {
+                                // The client has closed the connection.
+                            }
+                        });
             }
         } catch (IOException e) {
             // The test has ended.

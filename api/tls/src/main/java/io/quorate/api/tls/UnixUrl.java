@@ -5,7 +5,6 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-
 /**
  * A URL that names a socket of the file system: {@code unix://localhost:2380} is the file {@code
  * localhost:2380} of the working directory, {@code unixs:///run/etcd/a} a whole path with TLS.

@@ -1,18 +1,17 @@
 package io.quorate.discovery.token;
 
-import java.util.Set;
-import java.net.UnknownHostException;
-import java.net.SocketTimeoutException;
-import io.quorate.api.text.BadValue;
-import io.quorate.api.http.Response;
-import io.quorate.api.http.Request;
-import io.quorate.api.http.HttpUrl;
 import io.quorate.api.http.HttpClient;
+import io.quorate.api.http.HttpUrl;
+import io.quorate.api.http.Request;
+import io.quorate.api.http.Response;
+import io.quorate.api.text.BadValue;
 import io.quorate.api.text.JsonReader;
 
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.SocketTimeoutException;
 import java.net.URLEncoder;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,6 +19,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A directory of the v2 API as a registry: {@code _config/size} and a key for each member (DS-01,
@@ -139,7 +139,8 @@ final class HttpRegistry implements Registry {
     /** Resolves a {@code Location} header that is an absolute URL or an absolute path. */
     private static HttpUrl redirect(HttpUrl from, String location) throws IOException {
         try {
-            HttpUrl to = HttpUrl.parse(location.startsWith("/") ? from.origin() + location : location);
+            HttpUrl to =
+                    HttpUrl.parse(location.startsWith("/") ? from.origin() + location : location);
             boolean losesTls = from.origin().secure() && !to.origin().secure();
             if (!losesTls && !to.origin().local()) return to;
         } catch (BadValue e) {

@@ -1,12 +1,12 @@
 package io.quorate.discovery.token;
 
-import io.quorate.api.text.MemberUrl;
-import io.quorate.api.text.GoUrl;
-import io.quorate.api.text.BadValue;
-import io.quorate.api.http.TlsLayer;
-import io.quorate.api.http.HttpUrl;
-import io.quorate.api.http.HttpClient;
 import io.quorate.api.client.Tls;
+import io.quorate.api.http.HttpClient;
+import io.quorate.api.http.HttpUrl;
+import io.quorate.api.http.TlsLayer;
+import io.quorate.api.text.BadValue;
+import io.quorate.api.text.GoUrl;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.plugin.Settings;
 

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.http.TlsLayer;
 import io.quorate.api.http.HttpClient;
+import io.quorate.api.http.TlsLayer;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.Founders;
 import io.quorate.spi.discovery.tck.Asking;
@@ -148,8 +148,7 @@ class UrlDiscoveryTest {
             Thread.ofVirtual().start(() -> beginAnAnswer(service));
             String url = "http://127.0.0.1:" + service.getLocalPort() + "/t";
             var client = new HttpClient(TlsLayer.DEFAULT, Duration.ofSeconds(30), 1);
-            try (var registry =
-                    new HttpRegistry(client, url, Duration.ofSeconds(1))) {
+            try (var registry = new HttpRegistry(client, url, Duration.ofSeconds(1))) {
                 assertTimeoutPreemptively(Duration.ofSeconds(40), () -> registry.awaitChange(7));
             }
         }

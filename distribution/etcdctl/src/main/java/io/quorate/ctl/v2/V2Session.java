@@ -1,10 +1,10 @@
 package io.quorate.ctl.v2;
 
-import io.quorate.api.text.BadValue;
-import io.quorate.api.text.GoUrl;
 import io.quorate.api.client.Tls;
+import io.quorate.api.text.BadValue;
 import io.quorate.api.text.Bytes;
 import io.quorate.api.text.GoText;
+import io.quorate.api.text.GoUrl;
 import io.quorate.cli.Exit;
 import io.quorate.cli.FlagValues;
 import io.quorate.cli.Invocation;

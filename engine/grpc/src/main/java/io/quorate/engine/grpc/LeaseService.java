@@ -1,6 +1,5 @@
 package io.quorate.engine.grpc;
 
-import java.util.concurrent.CompletableFuture;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.proto.LeaseGrantRequest;
@@ -24,6 +23,7 @@ import io.quorate.engine.state.Result;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** Leases (LE-*). */
 final class LeaseService extends LeaseGrpc.LeaseImplBase {
@@ -75,7 +75,8 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
     @Override
     public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
             StreamObserver<LeaseKeepAliveResponse> observer) {
-        return new KeepAliveStream((ServerCallStreamObserver<LeaseKeepAliveResponse>) observer, this::renew);
+        return new KeepAliveStream(
+                (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer, this::renew);
     }
 
     @Override

@@ -18,7 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 
-/** Ordering, concurrency and backpressure of a keep-alive stream, with renewals held by the test. */
+/**
+ * Ordering, concurrency and backpressure of a keep-alive stream, with renewals held by the test.
+ */
 @Timeout(60)
 class KeepAliveStreamTest {
     private static final long FORBIDDEN = -1;

@@ -175,8 +175,10 @@ final class Assembly {
 
         // What looks after the state. Nobody is served by one that is found corrupt.
         this.maintenance = new Maintenance(state, registry, nanoTime, shutdown::fail);
-        this.requests = new PeerRequests(timeout, cluster.network().flatMap(Network::secureSockets));
-        this.renewals = new PeerRequests(timeout, cluster.network().flatMap(Network::secureSockets));
+        this.requests =
+                new PeerRequests(timeout, cluster.network().flatMap(Network::secureSockets));
+        this.renewals =
+                new PeerRequests(timeout, cluster.network().flatMap(Network::secureSockets));
         var asked = new AskedHashes(identity, state::members, requests);
         boolean alone = cluster.network().isEmpty();
         this.checker =

@@ -72,7 +72,8 @@ final class LeasePages implements HttpService {
             ServerRequest request,
             ServerResponse response,
             Function<byte[], CompletableFuture<byte[]>> answers,
-            byte[] body, Header type) {
+            byte[] body,
+            Header type) {
         try {
             byte[] answer = answers.apply(body).join();
             response.header(type);

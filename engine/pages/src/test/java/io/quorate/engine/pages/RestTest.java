@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.HexFormat;
 import io.helidon.webserver.WebServer;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.backend.memory.MemoryStorageProvider;
@@ -32,6 +31,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -593,7 +593,8 @@ class RestTest {
                 hex.formatHex(post("/leases/batch", ids).body()));
         assertBytes(200, "", post("/leases/batch", new byte[0]));
         for (int size : new int[] {7, 4097 * 8}) {
-            assertBytes(400, "error unmarshalling request\n", post("/leases/batch", new byte[size]));
+            assertBytes(
+                    400, "error unmarshalling request\n", post("/leases/batch", new byte[size]));
         }
     }
 

@@ -3,10 +3,10 @@ package io.quorate.engine.server;
 import static java.lang.System.Logger.Level.DEBUG;
 import static java.lang.System.Logger.Level.WARNING;
 
-import io.quorate.api.http.TlsLayer;
-import io.quorate.api.http.Response;
-import io.quorate.api.http.Request;
 import io.quorate.api.http.HttpClient;
+import io.quorate.api.http.Request;
+import io.quorate.api.http.Response;
+import io.quorate.api.http.TlsLayer;
 import io.quorate.api.text.LogFields;
 import io.quorate.api.text.MemberUrl;
 import io.quorate.api.tls.TlsContexts;
@@ -64,7 +64,10 @@ final class ClusterProbe {
         TlsLayer layer = tls.map(TlsContexts::outgoing).map(TlsLayer::of).orElse(TlsLayer.DEFAULT);
         try (var client = new HttpClient(layer, timeout, 1)) {
             Response response =
-                    client.send(peer, Request.of("GET", "/members", REQUEST_TIMEOUT).withReadTimeout(timeout));
+                    client.send(
+                            peer,
+                            Request.of("GET", "/members", REQUEST_TIMEOUT)
+                                    .withReadTimeout(timeout));
             if (response.status() != 200) {
                 throw new IOException("the peer responded with status " + response.status());
             }

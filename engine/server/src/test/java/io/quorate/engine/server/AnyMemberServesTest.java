@@ -3,11 +3,6 @@ package io.quorate.engine.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.stream.IntStream;
-import java.util.stream.Collectors;
-import java.net.http.HttpResponse;
-import java.net.http.HttpRequest;
-import java.net.http.HttpClient;
 import com.google.protobuf.ByteString;
 
 import io.grpc.stub.StreamObserver;
@@ -32,12 +27,17 @@ import org.junit.jupiter.api.Test;
 
 import java.net.HttpURLConnection;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** What a client may ask of any member, and of one that knows no leader. */
 final class AnyMemberServesTest extends ServerCluster {
@@ -88,7 +88,9 @@ final class AnyMemberServesTest extends ServerCluster {
         var request = HttpRequest.newBuilder(url).POST(HttpRequest.BodyPublishers.ofString(body));
         try (var client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
             List<String> lines =
-                    client.send(request.build(), HttpResponse.BodyHandlers.ofLines()).body().toList();
+                    client.send(request.build(), HttpResponse.BodyHandlers.ofLines())
+                            .body()
+                            .toList();
             assertEquals(ids.size(), lines.size());
             for (int id : ids) {
                 String end = "\"ID\":\"" + id + (id == 7 ? "\",\"TTL\":\"600\"}}" : "\"}}");

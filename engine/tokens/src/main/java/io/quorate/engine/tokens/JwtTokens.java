@@ -2,7 +2,6 @@ package io.quorate.engine.tokens;
 
 import static java.lang.System.Logger.Level.WARNING;
 
-import java.util.concurrent.ConcurrentHashMap;
 import io.quorate.api.text.JsonReader;
 import io.quorate.api.text.JsonWriter;
 import io.quorate.api.text.LogFields;
@@ -17,6 +16,7 @@ import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * JSON Web Tokens (SE-102, RFC 7519): every member with the key knows the user of a token, without

@@ -1,6 +1,5 @@
 package io.quorate.engine.node.leases;
 
-import java.nio.ByteBuffer;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 
@@ -14,6 +13,7 @@ import io.quorate.api.proto.lease.LeaseInternalResponse;
 import io.quorate.engine.node.LeaseTime;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 
 /** What members ask the leader about leases, in the messages that etcd's members use (LE-09). */

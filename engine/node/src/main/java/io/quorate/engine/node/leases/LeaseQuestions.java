@@ -1,6 +1,5 @@
 package io.quorate.engine.node.leases;
 
-import java.util.function.Function;
 import io.quorate.engine.node.LeaseTime;
 import io.quorate.engine.node.Workers;
 import io.quorate.engine.node.members.PeerRequests;
@@ -14,6 +13,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -85,10 +85,15 @@ public final class LeaseQuestions {
     CompletableFuture<Optional<LeaseTime>> timeToLive(long id) {
         return ask(
                 giveUp -> lessor.timeToLive(id, giveUp),
-                leader -> leader.timeToLive(id).thenCompose(time -> leadership.caughtUp.get().thenApply(point -> time)));
+                leader ->
+                        leader.timeToLive(id)
+                                .thenCompose(time ->
+                                        leadership.caughtUp.get().thenApply(point -> time)));
     }
 
-    private <T> CompletableFuture<T> ask(LongFunction<CompletableFuture<T>> here, Function<LeaderSession, CompletableFuture<T>> there) {
+    private <T> CompletableFuture<T> ask(
+            LongFunction<CompletableFuture<T>> here,
+            Function<LeaderSession, CompletableFuture<T>> there) {
         var question =
                 new Question<>(
                         here,

@@ -1,6 +1,5 @@
 package io.quorate.engine.node.leases;
 
-import java.util.Arrays;
 import io.quorate.engine.node.LeaseTime;
 import io.quorate.engine.node.NodeConfig;
 import io.quorate.engine.state.Caller;
@@ -9,6 +8,7 @@ import io.quorate.engine.state.EtcdError;
 import io.quorate.engine.state.Result;
 import io.quorate.engine.state.StateMachine;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

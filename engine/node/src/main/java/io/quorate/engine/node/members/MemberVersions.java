@@ -46,7 +46,9 @@ public final class MemberVersions {
     private Optional<String> at(String url) {
         try {
             String page =
-                    new String(requests.send(url, requests.request("GET", "/version")), StandardCharsets.UTF_8);
+                    new String(
+                            requests.send(url, requests.request("GET", "/version")),
+                            StandardCharsets.UTF_8);
             if (!(JsonReader.parse(page) instanceof Map<?, ?> fields)) return Optional.empty();
             Matcher release = RELEASE.matcher(String.valueOf(fields.get("etcdserver")));
             return release.matches() ? Optional.of(release.group(1) + ".0") : Optional.empty();

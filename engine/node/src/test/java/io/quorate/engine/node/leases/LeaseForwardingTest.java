@@ -1,11 +1,11 @@
 package io.quorate.engine.node.leases;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.quorate.engine.node.LeaseTime;
 import io.quorate.engine.node.Workers;
@@ -83,10 +83,12 @@ class LeaseForwardingTest {
     void waitingRenewalsAreBatchedOnFewConnections() throws IOException {
         CountDownLatch queued = new CountDownLatch(1);
         leader =
-                member(1, serve((path, body) -> {
-                    queued.await();
-                    return batch(body, id -> id + 1);
-                }));
+                member(
+                        1,
+                        serve((path, body) -> {
+                            queued.await();
+                            return batch(body, id -> id + 1);
+                        }));
         var ttls = LongStream.range(0, 10_000).mapToObj(follower::renew).toList();
         queued.countDown();
         for (int id = 0; id < ttls.size(); id++) assertEquals(id + 1, await(ttls.get(id)));
@@ -98,15 +100,17 @@ class LeaseForwardingTest {
     void leaderWithoutBatchEndpointGetsConcurrentSingleRenewals() throws IOException {
         CountDownLatch concurrent = new CountDownLatch(PeerRequests.CONNECTIONS_MAX);
         leader =
-                member(1, serve((path, body) -> {
-                    if (!path.equals("/leases")) return notFound("404 page not found\n");
-                    concurrent.countDown();
-                    concurrent.await();
-                    long id = LeaseMessages.renewed(body);
-                    return id == 0
-                            ? notFound("lease not found\n")
-                            : new Reply(200, LeaseMessages.renewalAnswer(id, id));
-                }));
+                member(
+                        1,
+                        serve((path, body) -> {
+                            if (!path.equals("/leases")) return notFound("404 page not found\n");
+                            concurrent.countDown();
+                            concurrent.await();
+                            long id = LeaseMessages.renewed(body);
+                            return id == 0
+                                    ? notFound("lease not found\n")
+                                    : new Reply(200, LeaseMessages.renewalAnswer(id, id));
+                        }));
         var ttls = LongStream.range(0, 500).mapToObj(follower::renew).toList();
         for (int id = 0; id < ttls.size(); id++) assertEquals(id, await(ttls.get(id)));
         assertTrue(requests.get() <= 502, requests + " requests");
@@ -118,21 +122,25 @@ class LeaseForwardingTest {
         CountDownLatch arrived = new CountDownLatch(2);
         CountDownLatch resumed = new CountDownLatch(1);
         leader =
-                member(1, serve((path, body) -> {
-                    arrived.countDown();
-                    resumed.await();
-                    return notFound("");
-                }));
+                member(
+                        1,
+                        serve((path, body) -> {
+                            arrived.countDown();
+                            resumed.await();
+                            return notFound("");
+                        }));
         var time = follower.timeToLive(7);
         var ttl = follower.renew(7);
         arrived.await();
 
         LeaseTime left = new LeaseTime(7, 10, 9);
         leader =
-                member(2, serve((path, body) ->
-                        path.equals("/leases/internal")
-                                ? new Reply(200, LeaseMessages.answer(left, List.of()))
-                                : batch(body, id -> 10)));
+                member(
+                        2,
+                        serve((path, body) ->
+                                path.equals("/leases/internal")
+                                        ? new Reply(200, LeaseMessages.answer(left, List.of()))
+                                        : batch(body, id -> 10)));
 
         assertEquals(10, await(ttl));
         assertEquals(Optional.of(left), await(time));
@@ -142,7 +150,11 @@ class LeaseForwardingTest {
     @Test
     void deferredRenewalIsRetriedAndDoesNotDelayOthers() throws IOException {
         AtomicBoolean revoked = new AtomicBoolean();
-        leader = member(1, serve((path, body) -> batch(body, id -> id == 8 ? 10 : revoked.get() ? 0 : -1)));
+        leader =
+                member(
+                        1,
+                        serve((path, body) ->
+                                batch(body, id -> id == 8 ? 10 : revoked.get() ? 0 : -1)));
         var expired = follower.renew(7);
         assertEquals(10, await(follower.renew(8)));
         assertFalse(expired.isDone());
@@ -228,7 +240,10 @@ class LeaseForwardingTest {
                                 in.readNBytes(Integer.parseInt(length)));
                 String response =
                         "HTTP/1.1 %d -\r\nContent-Length: %d\r\n\r\n%s"
-                                .formatted(reply.status, reply.body.length, new String(reply.body, ISO_8859_1));
+                                .formatted(
+                                        reply.status,
+                                        reply.body.length,
+                                        new String(reply.body, ISO_8859_1));
                 socket.getOutputStream().write(response.getBytes(ISO_8859_1));
                 head.setLength(0);
             }
