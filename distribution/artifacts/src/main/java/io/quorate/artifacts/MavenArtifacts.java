@@ -4,6 +4,7 @@ import eu.maveniverse.maven.mima.context.Context;
 import eu.maveniverse.maven.mima.context.ContextOverrides;
 import eu.maveniverse.maven.mima.context.Runtimes;
 
+import org.eclipse.aether.ConfigurationProperties;
 import org.eclipse.aether.RepositoryException;
 import org.eclipse.aether.artifact.DefaultArtifact;
 import org.eclipse.aether.collection.CollectRequest;
@@ -11,12 +12,16 @@ import org.eclipse.aether.graph.Dependency;
 import org.eclipse.aether.repository.RemoteRepository;
 import org.eclipse.aether.resolution.ArtifactResult;
 import org.eclipse.aether.resolution.DependencyRequest;
+import org.eclipse.aether.transfer.AbstractTransferListener;
+import org.eclipse.aether.transfer.TransferCancelledException;
+import org.eclipse.aether.transfer.TransferEvent;
 import org.eclipse.aether.util.filter.DependencyFilterUtils;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Finds an artifact and all that it needs at run time, as Maven does: with the user's settings,
@@ -32,15 +37,26 @@ public final class MavenArtifacts {
      *
      * @param coordinates {@code group:artifact:version}
      * @param repositories URLs that are asked before those of the settings; may be empty
+     * @param quarantineOrNull for a caller that checks every jar against a checksum of its own: a
+     *     directory to use in place of the user's local repository, which must not receive
+     *     unverified files. If null, neither plain HTTP nor redirects are used (the resolver would
+     *     follow one to plain HTTP)
      * @return the jars, that of the artifact first
      * @throws IOException when something is not there or not sound; the message says what
      */
-    public static List<Path> resolve(String coordinates, List<String> repositories)
+    public static List<Path> resolve(
+            String coordinates, List<String> repositories, Path quarantineOrNull)
             throws IOException {
+        boolean verified = quarantineOrNull != null;
         ContextOverrides overrides =
                 ContextOverrides.create()
                         .withUserSettings(true)
+                        .withLocalRepositoryOverride(quarantineOrNull)
                         .checksumPolicy(ContextOverrides.ChecksumPolicy.FAIL)
+                        .configProperties(
+                                Map.<String, Object>of(
+                                        ConfigurationProperties.HTTP_FOLLOW_REDIRECTS, verified))
+                        .transferListener(verified ? null : new RejectPlainHttp())
                         .repositories(named(repositories))
                         .addRepositoriesOp(ContextOverrides.AddRepositoriesOp.PREPEND)
                         .build();
@@ -58,7 +74,32 @@ public final class MavenArtifacts {
                     .map(artifact -> artifact.getFile().toPath())
                     .toList();
         } catch (RepositoryException | IllegalArgumentException e) {
-            throw new IOException(String.valueOf(e.getMessage()), e);
+            throw new IOException(describe(e, verified), e);
+        }
+    }
+
+    /** The resolver's own message names the artifact; the reason is in the innermost cause. */
+    private static String describe(Exception failure, boolean verified) {
+        Throwable root = failure;
+        while (root.getCause() != null) root = root.getCause();
+        String message = String.valueOf(failure.getMessage());
+        String reason = String.valueOf(root.getMessage());
+        if (!message.contains(reason)) message += ": " + reason;
+        return !verified && reason.contains("status code: 30")
+                ? message + "; a repository that redirects needs --sha256"
+                : message;
+    }
+
+    /** Sees every repository in use, including mirrors and those that a POM declares. */
+    private static final class RejectPlainHttp extends AbstractTransferListener {
+        @Override
+        public void transferInitiated(TransferEvent event) throws TransferCancelledException {
+            String url = event.getResource().getRepositoryUrl();
+            if (url.regionMatches(true, 0, "http:", 0, "http:".length())) {
+                throw new TransferCancelledException(
+                        url
+                                + " is plain HTTP; give --sha256 with the checksums of all jars, or use https");
+            }
         }
     }
 

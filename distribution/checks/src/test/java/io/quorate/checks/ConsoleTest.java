@@ -306,8 +306,15 @@ final class ConsoleTest {
                         + "%s', {method: 'POST', body: '%s', %s}).then(r => r.status, () => 'kept out')";
         String marked = "headers: {'X-Quorate-Console': '1'}";
         page.open(stranger + "/version");
-        // The member is within that page's reach: etcd's default for --cors is *.
-        assertEquals(200L, page.eval(fetch.formatted("/v3/maintenance/status", "{}", "")));
+        // The member is within that page's reach, but the default of --cors lists no origin.
+        assertEquals(403L, page.eval(fetch.formatted("/v3/kv/txn", put, "")));
+        page.eval(fetch.formatted("/v3/kv/txn", put, "mode: 'no-cors'"));
+        // A name that resolves to the member is not its own origin.
+        assertEquals(
+                403L,
+                page.eval(
+                        "fetch('/v3/kv/txn', {method: 'POST', body: '%s'}).then(r => r.status)"
+                                .formatted(put)));
         assertEquals("kept out", page.eval(fetch.formatted("/console/ask/children", "{}", marked)));
         assertEquals("kept out", page.eval(fetch.formatted("/console/v3/kv/txn", put, marked)));
         page.eval(fetch.formatted("/console/v3/kv/txn", put, "mode: 'no-cors'"));

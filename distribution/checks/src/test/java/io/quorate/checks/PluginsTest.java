@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
+import com.sun.net.httpserver.SimpleFileServer;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -15,12 +18,16 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.security.KeyStore;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
 
 /** {@code etcd plugins install}, {@code verify} and {@code remove}, with what the build makes. */
 class PluginsTest {
@@ -135,26 +142,113 @@ class PluginsTest {
     }
 
     @Test
-    void aUrlNeedsAChecksum() throws Exception {
+    void plainHttpUrlRequiresExplicitChecksum() throws Exception {
         Path directory = members.folder("plugins");
         Path jar = BadInputTest.pluginWithoutItsNativePart(members.folder("built").resolve("acme"));
         byte[] content = Files.readAllBytes(jar);
         HttpServer web =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        serve(web, "/bare/acme.jar", content);
+
         serve(web, "/acme.jar", content);
         serve(web, "/acme.jar.sha256", (sha256(jar) + "  acme.jar\n").getBytes());
         web.start();
         try {
             String url = "http://127.0.0.1:" + web.getAddress().getPort();
-            refused("give --sha256", plugins(directory, "install", url + "/bare/acme.jar"));
+            refused("give --sha256", plugins(directory, "install", url + "/acme.jar"));
+            refused(
+                    "was expected",
+                    plugins(directory, "install", "--sha256=00", url + "/acme.jar"));
             assertEquals(List.of(), visible(directory));
-            Exec.Outcome installed = plugins(directory, "install", url + "/acme.jar");
+            Exec.Outcome installed =
+                    plugins(directory, "install", "--sha256=" + sha256(jar), url + "/acme.jar");
             assertEquals(0, installed.exit(), installed::err);
             assertEquals(List.of("acme"), visible(directory));
         } finally {
             web.stop(0);
         }
+    }
+
+    @Test
+    void repositoriesAndRedirectsOverPlainHttpRequireExplicitChecksums() throws Exception {
+        Path jar = BadInputTest.pluginWithoutItsNativePart(members.folder("built").resolve("acme"));
+        Path helper = jarWithoutClasses();
+        Path repository = members.folder("repository");
+        publish(repository, "acme", jar, "helper");
+        publish(repository, "helper", helper, "");
+        String file = "/com/acme/acme/1/acme-1.jar";
+        Files.writeString(Path.of(repository + file + ".sha256"), sha256(jar));
+
+        Path keys = members.folder("keys").resolve("keys.p12");
+        jdk(
+                "keytool -genkeypair -keyalg EC -alias web -dname CN=web -ext san=ip:127.0.0.1 -storepass secret",
+                "-keystore",
+                keys.toString());
+        var loopback = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+        HttpServer plain =
+                SimpleFileServer.createFileServer(
+                        loopback, repository, SimpleFileServer.OutputLevel.NONE);
+        HttpsServer secure = HttpsServer.create(loopback, 0);
+        secure.setHttpsConfigurator(new HttpsConfigurator(serverContext(keys)));
+        String http = "http://127.0.0.1:" + plain.getAddress().getPort();
+        String https = "https://127.0.0.1:" + secure.getAddress().getPort();
+        secure.createContext("/", SimpleFileServer.createFileHandler(repository));
+        secure.createContext(
+                "/moved",
+                call -> {
+                    String path = call.getRequestURI().getPath().substring("/moved".length());
+                    call.getResponseHeaders().add("Location", http + path);
+                    call.sendResponseHeaders(302, -1);
+                    call.close();
+                });
+        plain.start();
+        secure.start();
+        try {
+            String acme = "com.acme:acme:1";
+            String one = "--sha256=" + sha256(jar);
+            String both = one + "," + sha256(helper);
+            Path cache = members.folder("cache");
+            refused("give --sha256", install(keys, cache, "--repository=" + http, acme));
+            refused(
+                    "helper-1.jar has the SHA-256",
+                    install(keys, cache, "--repository=" + http, one, acme));
+            refused("give --sha256", install(keys, cache, "--repository=" + http, acme));
+            refused(
+                    "needs --sha256",
+                    install(keys, cache, "--repository=" + https + "/moved", acme));
+            refused("redirects to plain HTTP", install(keys, cache, https + "/moved" + file));
+            for (Exec.Outcome installed :
+                    List.of(
+                            install(keys, cache, "--repository=" + http, both, acme),
+                            install(keys, cache, "--repository=" + https, acme),
+                            install(keys, cache, https + file),
+                            install(keys, cache, one, https + "/moved" + file))) {
+                assertEquals(0, installed.exit(), installed::err);
+            }
+        } finally {
+            plain.stop(0);
+            secure.stop(0);
+        }
+    }
+
+    /** Installs into a new directory, trusting the given key store. */
+    private Exec.Outcome install(Path keys, Path cache, String... words) {
+        List<String> command =
+                new ArrayList<>(List.of(Binaries.ours().toString(), "plugins", "install"));
+        command.add("--plugins-dir=" + members.folder("plugins"));
+        command.addAll(List.of(words));
+        String options =
+                "-Dmaven.repo.local=%s -Djavax.net.ssl.trustStore=%s -Djavax.net.ssl.trustStorePassword=secret"
+                        .formatted(cache, keys);
+        return Exec.run(command, Map.of("QUORATE_JAVA_OPTS", options), "");
+    }
+
+    private static SSLContext serverContext(Path keys) throws Exception {
+        char[] password = "secret".toCharArray();
+        KeyManagerFactory managers = KeyManagerFactory.getInstance("PKIX");
+        managers.init(KeyStore.getInstance(keys.toFile(), password), password);
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(managers.getKeyManagers(), null, null);
+        return context;
     }
 
     /** The artifact needs another, which its description alone names. */

@@ -3,6 +3,7 @@ package io.quorate.cli;
 import io.quorate.api.text.BadValue;
 import io.quorate.api.text.Bytes;
 import io.quorate.api.text.GoText;
+import io.quorate.api.text.Redaction;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -47,7 +48,9 @@ public record GoFlags<F extends Settable>(List<Given<F>> given, List<String> res
             if (word.equals("--")) break;
             String body = word.substring(word.startsWith("--") ? 2 : 1);
             if (body.startsWith("-") || body.startsWith("=")) {
-                throw new UsageException("bad flag syntax: " + word);
+                // What follows a name may be a password.
+                throw new UsageException(
+                        "bad flag syntax: " + word.replaceFirst("(?s)(?<=\\w=).+", Redaction.MASK));
             }
             int equals = body.indexOf('=');
             String name = equals < 0 ? body : body.substring(0, equals);

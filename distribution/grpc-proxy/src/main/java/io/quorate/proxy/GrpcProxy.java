@@ -5,6 +5,7 @@ import static java.lang.System.Logger.Level.INFO;
 import com.google.protobuf.ByteString;
 
 import io.grpc.MethodDescriptor;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.http.HttpRouting;
@@ -13,6 +14,7 @@ import io.quorate.api.listener.ConfigException;
 import io.quorate.api.listener.FileDescriptors;
 import io.quorate.api.listener.GrpcMount;
 import io.quorate.api.listener.Listener;
+import io.quorate.api.listener.OriginPolicy;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.KVGrpc;
@@ -28,6 +30,7 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -138,12 +141,13 @@ public final class GrpcProxy implements AutoCloseable {
 
     private void open(ProxyConfig.Front front) {
         Pages pages = new Pages(upstream, metrics);
+        List<ServerInterceptor> chain = new ArrayList<>();
+        chain.add(new OriginPolicy(Set.of(), Set.of()));
+        if (front.logCalls()) chain.add(new CallLog());
         List<ServerServiceDefinition> all =
-                front.logCalls()
-                        ? services.all().stream()
-                                .map(one -> ServerInterceptors.intercept(one, new CallLog()))
-                                .toList()
-                        : services.all();
+                services.all().stream()
+                        .map(one -> ServerInterceptors.intercept(one, chain))
+                        .toList();
         HttpRouting.Builder routing = HttpRouting.builder();
         pages.addTo(routing);
         int connections = FileDescriptors.connectionsPerListener(1 + front.metrics().size());

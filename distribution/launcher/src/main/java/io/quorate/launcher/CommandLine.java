@@ -1,11 +1,13 @@
 package io.quorate.launcher;
 
+import io.quorate.api.text.Redaction;
 import io.quorate.cli.GoFlags;
 import io.quorate.cli.UsageException;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 
 /** The command line of {@code etcd}, which Go's {@code flag} package reads there. */
 final class CommandLine {
@@ -24,14 +26,18 @@ final class CommandLine {
         return new Arguments(values, read.rest().stream().findFirst(), read.help());
     }
 
-    /** The arguments as the log may have them: without passwords. */
-    static List<String> logged(List<String> arguments) {
-        List<String> logged = new ArrayList<>();
+    /**
+     * Returns the program name and the arguments without secrets.
+     *
+     * @param shown {@link Flag#logged} or {@link Flag#served}
+     */
+    static List<String> redacted(List<String> arguments, BiFunction<Flag, String, String> shown) {
+        List<String> logged = new ArrayList<>(List.of("etcd"));
         Optional<Flag> waiting = Optional.empty();
         for (String argument : arguments) {
             int equals = argument.indexOf('=');
             if (waiting.isPresent()) {
-                logged.add(waiting.get().logged(argument));
+                logged.add(shown.apply(waiting.get(), argument));
                 waiting = Optional.empty();
             } else if (!argument.startsWith("-")) {
                 logged.add(argument);
@@ -43,7 +49,8 @@ final class CommandLine {
                 Optional<Flag> flag = named(argument.substring(0, equals));
                 logged.add(
                         argument.substring(0, equals + 1)
-                                + flag.map(known -> known.logged(value)).orElse(value));
+                                + flag.map(known -> shown.apply(known, value))
+                                        .orElse(Redaction.MASK));
             }
         }
         return logged;

@@ -3,10 +3,12 @@ package io.quorate.launcher;
 import io.quorate.api.listener.ConfigException;
 import io.quorate.api.text.BadValue;
 import io.quorate.api.text.Nearest;
+import io.quorate.api.text.Redaction;
 import io.quorate.launcher.Flag.Type;
 
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.composer.Composer;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
@@ -79,6 +81,20 @@ final class ConfigFile {
                             .build();
             StreamReader reader = new StreamReader(settings, text);
             return new Composer(settings, new ParserImpl(settings, reader)).getSingleNode();
+        } catch (MarkedYamlEngineException e) {
+            // Its message quotes the line, and its problem an alias or a tag: each may be a
+            // password.
+            String where =
+                    e.getProblemMark()
+                            .map(mark ->
+                                    " line %d, column %d"
+                                            .formatted(mark.getLine() + 1, mark.getColumn() + 1))
+                            .orElse("");
+            String problem =
+                    String.valueOf(e.getProblem())
+                            .replaceAll("(undefined (alias|tag handle)).*", "$1");
+            throw new ConfigException(
+                    "error converting YAML to JSON: yaml: " + path + where + ": " + problem);
         } catch (YamlEngineException e) {
             throw new ConfigException(
                     "error converting YAML to JSON: yaml: " + e.getMessage().replace('\n', ' '), e);
@@ -245,7 +261,12 @@ final class ConfigFile {
     }
 
     private static String logged(String key, String text) {
-        return flag(key).map(flag -> flag.logged(text)).orElse(text);
+        Optional<Flag> flag = flag(key);
+        // A scalar in the place of a map may be one of the passwords that belong in it.
+        boolean secret =
+                flag.map(known -> known.type() == Type.SETTINGS)
+                        .orElse(key.startsWith("discovery-config"));
+        return secret ? Redaction.MASK : flag.map(known -> known.logged(text)).orElse(text);
     }
 
     private void warnOfUnknown(String key, Node node) {

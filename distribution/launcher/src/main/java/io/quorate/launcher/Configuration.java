@@ -3,6 +3,7 @@ package io.quorate.launcher;
 import io.quorate.api.listener.ConfigException;
 import io.quorate.api.text.BadValue;
 import io.quorate.api.text.MemberUrl;
+import io.quorate.api.text.Redaction;
 import io.quorate.api.text.RotatingFile;
 import io.quorate.api.tls.TlsFiles;
 import io.quorate.api.tls.TlsRange;
@@ -64,10 +65,24 @@ final class Configuration {
      * @throws ConfigException with the words for the operator
      */
     static ServerConfig build(Values values, boolean fromFile, Optional<Path> home, Log log) {
-        return new Configuration(values, fromFile, log).build(home);
+        return build(values, fromFile, home, log, List.of("etcd"));
     }
 
-    private ServerConfig build(Optional<Path> home) {
+    /**
+     * As above.
+     *
+     * @param commandLine for /debug/vars, without secrets
+     */
+    static ServerConfig build(
+            Values values,
+            boolean fromFile,
+            Optional<Path> home,
+            Log log,
+            List<String> commandLine) {
+        return new Configuration(values, fromFile, log).build(home, commandLine);
+    }
+
+    private ServerConfig build(Optional<Path> home, List<String> commandLine) {
         if (values.text("discovery-fallback").equals("proxy")) {
             throw new ConfigException(
                     "v2 proxy is deprecated, and --discovery-fallback can't be configured as \"proxy\"");
@@ -82,6 +97,7 @@ final class Configuration {
         }
         checkModes();
         refuseLater();
+        rejectPublishedCredentials();
         String name = values.text("name");
         warnOfName(name);
         TlsRange range = tlsRange();
@@ -103,7 +119,8 @@ final class Configuration {
                         new HashSet<>(values.list("host-whitelist")),
                         values.bool("enable-grpc-gateway"),
                         FrontEndChoice.of(values),
-                        registry()),
+                        registry(),
+                        commandLine),
                 security(range),
                 auth(),
                 new Machine(
@@ -227,6 +244,23 @@ final class Configuration {
                             + " is not supported by this release yet; remove it or keep its default ("
                             + fallback
                             + ")");
+        }
+    }
+
+    /** These URLs are served to clients, for example in the member list. */
+    private void rejectPublishedCredentials() {
+        for (String name :
+                List.of(
+                        "advertise-client-urls",
+                        "initial-advertise-peer-urls",
+                        "initial-cluster",
+                        "discovery-service-url")) {
+            String text = values.text(name);
+            if (Redaction.urlCredentials(text).equals(text)) continue;
+            throw new ConfigException(
+                    "--"
+                            + name
+                            + " is published to clients; remove the user name and password from it");
         }
     }
 

@@ -2,6 +2,7 @@ package io.quorate.launcher;
 
 import io.quorate.api.listener.ConfigException;
 import io.quorate.api.text.BadValue;
+import io.quorate.api.text.Redaction;
 import io.quorate.cli.Variables;
 
 import java.util.ArrayList;
@@ -38,11 +39,12 @@ final class Environment {
         variables.texts().forEach((flag, text) -> set(flag, text, values, log).ifPresent(bad::add));
         variables
                 .unknown()
+                // The value may be a password under a misspelled name.
                 .forEach((name, value) ->
                         log.warn(
                                 "unrecognized environment variable",
                                 "environment-variable",
-                                name + "=" + value));
+                                name + "=" + Redaction.MASK));
         variables
                 .conflict()
                 .ifPresent(name -> {

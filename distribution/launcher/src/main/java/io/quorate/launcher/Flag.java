@@ -4,6 +4,7 @@ import io.quorate.api.listener.ConfigException;
 import io.quorate.api.text.BadValue;
 import io.quorate.api.text.GoText;
 import io.quorate.api.text.MemberUrl;
+import io.quorate.api.text.Redaction;
 import io.quorate.cli.Settable;
 import io.quorate.cli.Variables;
 
@@ -35,7 +36,17 @@ record Flag(
         String help,
         String note)
         implements Settable {
-    private static final String HIDDEN = "***";
+    private static final String HIDDEN = Redaction.MASK;
+
+    /**
+     * Their values admit a stranger to a new cluster. They are logged, as by etcd, but not served.
+     */
+    private static final Set<String> BOOTSTRAP_TOKENS =
+            Set.of("discovery", "discovery-token", "initial-cluster-token");
+
+    /** They take addresses without a scheme, where credentials have no delimiter before them. */
+    private static final Set<String> BARE_ADDRESSES =
+            Set.of("discovery-proxy", "discovery-endpoints");
 
     /**
      * @param shown empty when the help shows the default as it is
@@ -86,9 +97,17 @@ record Flag(
             case PASSWORD -> text.isEmpty() ? text : HIDDEN;
             case USER -> hidden(text, ':');
             // Which of its settings are secrets is known to the plugin alone.
-            case SETTINGS -> hidden(text, '=');
-            default -> text;
+            case SETTINGS -> text.isEmpty() || text.contains("=") ? hidden(text, '=') : HIDDEN;
+            default ->
+                    BARE_ADDRESSES.contains(name) && text.contains("@")
+                            ? HIDDEN + text.substring(text.lastIndexOf('@'))
+                            : Redaction.urlCredentials(text);
         };
+    }
+
+    /** Returns the value as an HTTP endpoint may show it, which is less than {@link #logged}. */
+    String served(String text) {
+        return BOOTSTRAP_TOKENS.contains(name) || type == Type.IGNORED ? HIDDEN : logged(text);
     }
 
     private static String hidden(String text, char before) {

@@ -5,7 +5,6 @@ import io.quorate.engine.server.ServerConfig.FrontEnds;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** Which front ends the flags ask for, and what those may show of the flags. */
 final class FrontEndChoice {
@@ -21,10 +20,6 @@ final class FrontEndChoice {
                     "Off in the sample configuration.");
 
     private static final List<String> NAMES = List.of("console", "v2");
-
-    /** Their values let a stranger into a new cluster. The log has them; a page must not. */
-    private static final Set<String> TOKENS =
-            Set.of("discovery", "discovery-token", "initial-cluster-token");
 
     private FrontEndChoice() {}
 
@@ -44,10 +39,7 @@ final class FrontEndChoice {
     }
 
     private static String shown(Flag flag, Values values) {
-        if (TOKENS.contains(flag.name()) || flag.type() == Flag.Type.IGNORED) return "***";
-        if (flag.type() != Flag.Type.SETTINGS) {
-            return flag.logged(values.text(flag.name())).replaceAll("://[^/]*@", "://***@");
-        }
+        if (flag.type() != Flag.Type.SETTINGS) return flag.served(values.text(flag.name()));
         StringBuilder all = new StringBuilder();
         values.settings(flag.name())
                 .forEach((plugin, settings) -> {

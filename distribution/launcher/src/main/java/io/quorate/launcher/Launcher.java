@@ -2,6 +2,7 @@ package io.quorate.launcher;
 
 import io.quorate.api.listener.ConfigException;
 import io.quorate.api.text.MemberUrl;
+import io.quorate.api.text.Redaction;
 import io.quorate.cli.Distribution;
 import io.quorate.cli.SystemdNotify;
 import io.quorate.cli.Terminal;
@@ -19,7 +20,6 @@ import io.quorate.spi.storage.StorageException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -104,7 +104,7 @@ final class Launcher {
             parsed = CommandLine.parse(arguments);
             parsed.values().assume(defaults);
         } catch (UsageException e) {
-            err.println(e.getMessage());
+            err.println(Redaction.urlCredentials(e.getMessage()));
             err.println(Help.USAGE);
             return USAGE;
         }
@@ -134,7 +134,8 @@ final class Launcher {
     /** The configuration, or empty when it is refused, which has then been logged. */
     Optional<ServerConfig> configure(List<String> arguments, Arguments parsed) {
         try {
-            ServerConfig config = configuration(parsed);
+            ServerConfig config =
+                    configuration(parsed, CommandLine.redacted(arguments, Flag::served));
             logArguments(arguments);
             return Optional.of(config);
         } catch (Shadowed e) {
@@ -149,7 +150,7 @@ final class Launcher {
         return Optional.empty();
     }
 
-    private ServerConfig configuration(Arguments parsed) {
+    private ServerConfig configuration(Arguments parsed, List<String> commandLine) {
         if (parsed.positional().isPresent()) {
             throw new ConfigException("\"" + parsed.positional().get() + "\" is not a valid flag");
         }
@@ -158,13 +159,13 @@ final class Launcher {
         if (file.isEmpty()) {
             Environment.apply(environment, parsed.values(), log);
             Defaults.apply(Defaults.read(home), parsed.values(), log);
-            return Configuration.build(parsed.values(), false, home, log);
+            return Configuration.build(parsed.values(), false, home, log, commandLine);
         }
         Values values = ConfigFile.read(Path.of(file), log);
         values.assume(parsed.values().assumed());
         Defaults.apply(Defaults.read(home), values, log);
         try {
-            return Configuration.build(values, true, home, log);
+            return Configuration.build(values, true, home, log, commandLine);
         } finally {
             log.info(
                     "loaded server configuration, other configuration command line flags and"
@@ -175,10 +176,7 @@ final class Launcher {
     }
 
     private void logArguments(List<String> arguments) {
-        List<String> all = new ArrayList<>();
-        all.add("etcd");
-        all.addAll(CommandLine.logged(arguments));
-        log.info("Running: ", "args", all);
+        log.info("Running: ", "args", CommandLine.redacted(arguments, Flag::logged));
     }
 
     private int serve(ServerConfig config) {

@@ -2,6 +2,7 @@ package io.quorate.launcher;
 
 import io.quorate.api.listener.ConfigException;
 import io.quorate.api.text.JsonWriter;
+import io.quorate.api.text.Redaction;
 import io.quorate.api.text.RotatingFile;
 
 import java.io.FileDescriptor;
@@ -165,12 +166,12 @@ final class Log {
             Map<String, Object> fields) {
         line.append(time).append('\t').append(level.text()).append('\t');
         logger.ifPresent(name -> line.append(name).append('\t'));
-        line.append(caller).append('\t').append(message);
+        line.append(caller).append('\t').append(Redaction.urlCredentials(message));
         Object trace = fields.remove("stacktrace");
         if (!fields.isEmpty()) {
             line.append('\t').append(json(JsonWriter.spaced(), fields));
         }
-        if (trace != null) line.append('\n').append(trace);
+        if (trace != null) line.append('\n').append(Redaction.urlCredentials(trace.toString()));
     }
 
     private static JsonWriter json(JsonWriter json, Object value) {
@@ -181,7 +182,7 @@ final class Log {
             case Float number -> json.value(number);
             case Number number -> json.value(number.longValue());
             case Duration duration -> json.value(Durations.print(duration));
-            case Throwable failure -> json.value(message(failure));
+            case Throwable failure -> json(json, message(failure));
             case Optional<?> optional -> json(json, optional.orElse(null));
             case Map<?, ?> map -> {
                 json.beginObject();
@@ -193,7 +194,7 @@ final class Log {
                 values.forEach(element -> json(json, element));
                 yield json.endArray();
             }
-            default -> json.value(value.toString());
+            default -> json.value(Redaction.urlCredentials(value.toString()));
         };
     }
 

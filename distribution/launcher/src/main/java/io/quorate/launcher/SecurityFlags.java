@@ -207,8 +207,8 @@ final class SecurityFlags {
                             "*",
                             "",
                             Support.WORKS,
-                            "Origins that browsers may call from; * allows all.",
-                            ""),
+                            "Origins that browsers may call from, as scheme://host:port.",
+                            "* opens only /version, /health, /metrics and the like to all origins, not the APIs."),
                     Flag.of(
                             "host-whitelist",
                             Section.SECURITY,

@@ -54,7 +54,7 @@ class EnvironmentTest {
                 log.has(
                         "\"level\":\"warn\"",
                         "\"msg\":\"unrecognized environment variable\"",
-                        "\"environment-variable\":\"ETCD_FOO=1\""));
+                        "\"environment-variable\":\"ETCD_FOO=***\""));
         assertFalse(log.has("OTHER"));
     }
 

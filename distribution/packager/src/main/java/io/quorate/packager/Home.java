@@ -40,7 +40,7 @@ final class Home {
         Sbom ours = Sbom.of(base);
         copy(base);
         leaveOut(ours);
-        for (String plugin : recipe.plugins()) etcd("plugins", "install", plugin);
+        for (String plugin : recipe.plugins()) install(plugin);
         recipe.distribution().writeTo(home);
         checkDefaults();
         rename();
@@ -48,6 +48,20 @@ final class Home {
         sbom.write(home.resolve(Sbom.FILE));
         Licenses.write(base, recipe, home);
         return sbom;
+    }
+
+    /** The entry may end in {@code --sha256=HEX}, which plain HTTP requires. */
+    private void install(String plugin) throws IOException {
+        int checksum = plugin.lastIndexOf(" --sha256=");
+        if (checksum < 0) {
+            etcd("plugins", "install", plugin);
+        } else {
+            etcd(
+                    "plugins",
+                    "install",
+                    plugin.substring(0, checksum),
+                    plugin.substring(checksum + 1));
+        }
     }
 
     /** The base may have been used: its data, caches and plugins are not part of a product. */

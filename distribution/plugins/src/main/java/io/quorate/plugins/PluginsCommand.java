@@ -2,6 +2,7 @@ package io.quorate.plugins;
 
 import io.quorate.api.listener.ConfigException;
 import io.quorate.api.text.Bytes;
+import io.quorate.api.text.Redaction;
 import io.quorate.cli.Action;
 import io.quorate.cli.Command;
 import io.quorate.cli.Exit;
@@ -32,7 +33,9 @@ public final class PluginsCommand {
     private static final Flag NAME =
             Flag.text("name", "name of the plugin's folder (default the plugin's own name)");
     private static final Flag CHECKSUM =
-            Flag.text("sha256", "SHA-256 of the file, in hexadecimal digits");
+            Flag.text(
+                    "sha256",
+                    "SHA-256 of the file in hexadecimal; for an artifact, of each jar, comma-separated");
     private static final Flag REPOSITORIES =
             Flag.of("repository", FlagType.STRINGS, "", "Maven repositories to ask first");
 
@@ -65,7 +68,7 @@ public final class PluginsCommand {
                         .withDescription(
                                 "Installs a plugin with all that it needs, or nothing.\n\n"
                                         + "A file is a jar, a zip of jars, or a folder of jars. A URL needs its checksum:\n"
-                                        + "by --sha256, or in a file beside it whose name ends in .sha256.");
+                                        + "by --sha256 or, over HTTPS only, in a file beside it whose name ends in .sha256.");
         Command plugins =
                 new Command(
                         "plugins [command]",
@@ -108,7 +111,9 @@ public final class PluginsCommand {
             try {
                 task.run(call);
             } catch (ConfigException | IOException e) {
-                throw new Exit(Exit.ERROR, Bytes.ofText(String.valueOf(e.getMessage())));
+                throw new Exit(
+                        Exit.ERROR,
+                        Bytes.ofText(Redaction.urlCredentials(String.valueOf(e.getMessage()))));
             }
         };
     }

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -27,7 +28,8 @@ import java.util.zip.ZipInputStream;
  * Where a plugin comes from.
  *
  * @param text a path, a URL, or the coordinates of an artifact
- * @param checksum SHA-256 of the file that is meant, or an empty text
+ * @param checksum SHA-256 of the file, or for an artifact those of all its jars, comma-separated;
+ *     empty for none, which rules out plain HTTP
  * @param repositories URLs of Maven repositories that are asked before others
  * @param home folder of this installation, which has the libraries that read them
  */
@@ -49,8 +51,11 @@ record Source(String text, String checksum, List<String> repositories, Optional<
         } else if (text.matches("https?://.*")) {
             download(URI.create(text), folder);
         } else if (text.matches("[^:/\\s]+:[^:/\\s]+:[^:/\\s]+")) {
-            for (Path jar : artifact()) Files.copy(jar, folder.resolve(jar.getFileName()));
+            for (Path jar : artifact(folder.resolveSibling(".repository"))) {
+                Files.copy(jar, folder.resolve(jar.getFileName()));
+            }
             leaveOutWhatTheServerHas(folder);
+            if (!checksum.isEmpty()) checkJars(folder);
         } else {
             throw new IOException(
                     text + " is no file, no URL with http, and no group:artifact:version");
@@ -73,6 +78,20 @@ record Source(String text, String checksum, List<String> repositories, Optional<
         else if (Files.exists(beside)) Checksums.compare(file, Files.readString(beside), text);
     }
 
+    /** Over plain HTTP the POM may have been altered too, so no jar may be without a checksum. */
+    private void checkJars(Path folder) throws IOException {
+        List<String> wanted = List.of(checksum.toLowerCase(Locale.ROOT).split("\\s*,\\s*"));
+        try (Stream<Path> jars = Files.list(folder)) {
+            for (Path jar : jars.sorted().toList()) {
+                String found = Checksums.of(jar);
+                if (wanted.contains(found)) continue;
+                throw new IOException(
+                        "%s has the SHA-256 %s, which --sha256 does not list; nothing was installed"
+                                .formatted(jar.getFileName(), found));
+            }
+        }
+    }
+
     private static void unpack(Path file, String name, Path folder) throws IOException {
         if (name.endsWith(".jar")) {
             Files.copy(file, folder.resolve(name));
@@ -90,10 +109,18 @@ record Source(String text, String checksum, List<String> repositories, Optional<
     }
 
     private void download(URI url, Path folder) throws IOException {
+        if (checksum.isEmpty() && !url.getScheme().equals("https")) {
+            throw new IOException(
+                    text
+                            + " is plain HTTP, where a checksum file proves nothing; give --sha256, or use https");
+        }
         String name = url.getPath().replaceAll(".*/", "");
+        // NORMAL does not follow a redirect from HTTPS to HTTP.
+        var redirects =
+                checksum.isEmpty() ? HttpClient.Redirect.NORMAL : HttpClient.Redirect.ALWAYS;
         try (HttpClient client =
                 HttpClient.newBuilder()
-                        .followRedirects(HttpClient.Redirect.NORMAL)
+                        .followRedirects(redirects)
                         .connectTimeout(Duration.ofSeconds(30))
                         .build()) {
             String wanted = checksum.isEmpty() ? sumBeside(client, url) : checksum;
@@ -123,6 +150,9 @@ record Source(String text, String checksum, List<String> repositories, Optional<
                     client.send(HttpRequest.newBuilder(url).build(), BodyHandlers.ofInputStream());
             if (answer.statusCode() == 200) return answer.body();
             answer.body().close();
+            if (answer.headers().firstValue("Location").orElse("").startsWith("http:")) {
+                throw new IOException(url + " redirects to plain HTTP; give --sha256");
+            }
             throw new IOException(url + " is answered with status " + answer.statusCode());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -151,7 +181,7 @@ record Source(String text, String checksum, List<String> repositories, Optional<
 
     /** By Maven's own resolver, which is on no module path: see {@code distribution/artifacts}. */
     @SuppressWarnings("unchecked")
-    private List<Path> artifact() throws IOException {
+    private List<Path> artifact(Path quarantine) throws IOException {
         Path libraries = home.orElse(Path.of("")).resolve("maven");
         if (!Files.isDirectory(libraries)) {
             throw new IOException("artifacts need the libraries of " + libraries);
@@ -164,8 +194,12 @@ record Source(String text, String checksum, List<String> repositories, Optional<
             Thread.currentThread().setContextClassLoader(loader);
             return (List<Path>)
                     loader.loadClass("io.quorate.artifacts.MavenArtifacts")
-                            .getMethod("resolve", String.class, List.class)
-                            .invoke(null, text, repositories);
+                            .getMethod("resolve", String.class, List.class, Path.class)
+                            .invoke(
+                                    null,
+                                    text,
+                                    repositories,
+                                    checksum.isEmpty() ? null : quarantine);
         } catch (InvocationTargetException e) {
             throw new IOException(String.valueOf(e.getCause().getMessage()), e);
         } catch (ReflectiveOperationException e) {

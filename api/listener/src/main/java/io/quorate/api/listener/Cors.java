@@ -5,6 +5,7 @@ import io.helidon.http.HeaderName;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
 import io.helidon.http.Method;
+import io.helidon.http.Status;
 import io.helidon.webserver.http.Filter;
 import io.helidon.webserver.http.FilterChain;
 import io.helidon.webserver.http.RoutingRequest;
@@ -16,7 +17,8 @@ import java.util.Set;
 
 /**
  * Tells browsers that they may call (HT-19). With {@code *} every answer says so, asked or not;
- * with a list only those to an origin on it. OPTIONS is answered here, whatever the path.
+ * with a list only those to an origin on it. OPTIONS is answered here, whatever the path. Other
+ * methods than GET and HEAD must pass the {@link OriginPolicy}.
  */
 public final class Cors implements Filter {
     private static final Header METHODS =
@@ -28,10 +30,17 @@ public final class Cors implements Filter {
     private static final String ANY = "*";
     private static final HeaderFields FOR_ANY = fields(ANY);
 
-    private final Set<String> origins;
+    private final boolean any;
+    private final OriginPolicy policy;
 
-    public Cors(Set<String> origins) {
-        this.origins = Set.copyOf(origins);
+    /** Takes the same arguments as {@link OriginPolicy}. */
+    public Cors(Set<String> origins, Set<String> hostNames) {
+        this.any = origins.contains(ANY);
+        this.policy = new OriginPolicy(origins, hostNames);
+    }
+
+    OriginPolicy policy() {
+        return policy;
     }
 
     @Override
@@ -42,10 +51,15 @@ public final class Cors implements Filter {
             response.header(METHODS);
             response.header(ORIGIN, allowed);
         }
-        if (request.prologue().method().equals(Method.OPTIONS)) {
+        Method method = request.prologue().method();
+        if (method.equals(Method.OPTIONS)) {
             response.send(new byte[0]);
-        } else {
+        } else if (method.equals(Method.GET)
+                || method.equals(Method.HEAD)
+                || policy.allows(PlainAnswers.headers(request), request.isSecure())) {
             chain.proceed();
+        } else {
+            PlainAnswers.error(request, response, Status.FORBIDDEN_403, OriginPolicy.REJECTION);
         }
     }
 
@@ -59,10 +73,10 @@ public final class Cors implements Filter {
     }
 
     private String allowed(String origin) {
-        if (origins.contains(ANY)) {
+        if (any) {
             return ANY;
         }
-        return origins.contains(origin) ? origin : "";
+        return policy.lists(origin) ? origin : "";
     }
 
     private static HeaderFields fields(String origin) {

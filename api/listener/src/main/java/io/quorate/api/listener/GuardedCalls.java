@@ -10,7 +10,9 @@ import io.quorate.api.grpc.ReplyHead;
 
 import java.nio.charset.StandardCharsets;
 
-/** Calls behind the same rules as pages: {@link KnownHosts}, then {@link Cors}. */
+/**
+ * Calls behind {@link KnownHosts}, {@link Cors} and, for every method, the {@link OriginPolicy}.
+ */
 public final class GuardedCalls implements HttpCalls {
     private static final HeaderFields TEXT =
             HeaderFields.of(
@@ -19,6 +21,7 @@ public final class GuardedCalls implements HttpCalls {
                     "X-Content-Type-Options",
                     "nosniff");
     private static final ReplyHead MISDIRECTED = new ReplyHead(421, TEXT);
+    private static final ReplyHead FORBIDDEN = new ReplyHead(403, TEXT);
     private static final ReplyHead EMPTY = new ReplyHead(200, HeaderFields.of());
 
     private final HttpCalls calls;
@@ -46,8 +49,13 @@ public final class GuardedCalls implements HttpCalls {
                     () -> reply.send(MISDIRECTED, refusal.getBytes(StandardCharsets.UTF_8)));
         }
         cors.fieldsFor(request.header("origin")).ifPresent(reply::add);
-        return request.method().equals("OPTIONS")
-                ? HttpCall.answered(() -> reply.send(EMPTY, new byte[0]))
-                : calls.open(request, reply);
+        if (request.method().equals("OPTIONS")) {
+            return HttpCall.answered(() -> reply.send(EMPTY, new byte[0]));
+        }
+        if (!cors.policy().allows(request::header, encrypted)) {
+            byte[] rejection = (OriginPolicy.REJECTION + "\n").getBytes(StandardCharsets.UTF_8);
+            return HttpCall.answered(() -> reply.send(FORBIDDEN, rejection));
+        }
+        return calls.open(request, reply);
     }
 }

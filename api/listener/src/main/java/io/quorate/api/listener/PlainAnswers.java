@@ -10,6 +10,7 @@ import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 
 import java.nio.charset.StandardCharsets;
+import java.util.function.UnaryOperator;
 
 /** Short answers with the headers that Go's HTTP server gives them, which probes compare with. */
 public final class PlainAnswers {
@@ -38,6 +39,11 @@ public final class PlainAnswers {
                 error(request, response, Status.METHOD_NOT_ALLOWED_405, "Method Not Allowed");
             }
         };
+    }
+
+    /** Returns a lookup of the request's header values by name, with an empty string for none. */
+    public static UnaryOperator<String> headers(ServerRequest request) {
+        return name -> request.headers().first(HeaderNames.create(name)).orElse("");
     }
 
     /** A line of text that says what is wrong. */

@@ -2,11 +2,13 @@ package io.quorate.discovery.service;
 
 import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
+import io.helidon.http.Method;
 import io.helidon.http.Status;
 import io.helidon.webserver.http.HttpRules;
 import io.helidon.webserver.http.HttpService;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
+import io.quorate.api.listener.OriginPolicy;
 import io.quorate.api.listener.PlainAnswers;
 import io.quorate.discovery.service.Registry.Answer;
 import io.quorate.discovery.service.Registry.Request;
@@ -19,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** A registry below a path of a web server. Requests for other pages are passed on. */
 public final class RegistryPages implements HttpService {
@@ -49,6 +52,14 @@ public final class RegistryPages implements HttpService {
 
     private void handle(ServerRequest request, ServerResponse response) {
         String asked = request.path().absolute().path();
+        if (asked.equals(path + "/new") && isEmbeddedByPage(request)) {
+            PlainAnswers.error(
+                    request,
+                    response,
+                    Status.FORBIDDEN_403,
+                    "a web page cannot create a token by GET; use curl");
+            return;
+        }
         Optional<Answer> answer =
                 asked.startsWith(path + "/")
                         ? answer(of(request, asked.substring(path.length())))
@@ -64,6 +75,18 @@ public final class RegistryPages implements HttpService {
             response.header(HeaderValues.create("X-Etcd-Index", given.index()));
         }
         PlainAnswers.send(request, response, given.body());
+    }
+
+    /**
+     * {@code /new} creates a token by any method, and origins are not checked for GET and HEAD,
+     * which any page can make a browser send. Only a URL that the user entered passes.
+     */
+    private static boolean isEmbeddedByPage(ServerRequest request) {
+        Method method = request.prologue().method();
+        UnaryOperator<String> headers = PlainAnswers.headers(request);
+        return (method.equals(Method.GET) || method.equals(Method.HEAD))
+                && OriginPolicy.isFromBrowser(headers)
+                && !headers.apply("sec-fetch-site").equals("none");
     }
 
     private Optional<Answer> answer(Request request) {

@@ -110,7 +110,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
     }
 
     private AuthenticateResponse authenticate(String user, String password) {
-        node.linearizablePoint().join();
+        node.authentication().sync(node::linearizablePoint).join();
         while (true) {
             AuthState checked = callers.auth();
             requirePassword(checked, user, password);
@@ -335,6 +335,6 @@ final class AuthService extends AuthGrpc.AuthImplBase {
     }
 
     private Result propose(AuthCommand command) {
-        return node.propose(command, callers.current()).join();
+        return node.propose(command, callers.linearizable()).join();
     }
 }

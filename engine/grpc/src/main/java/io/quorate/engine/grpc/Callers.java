@@ -96,6 +96,22 @@ final class Callers implements ServerInterceptor {
         return caller;
     }
 
+    /**
+     * As {@link #current}, after this member has applied every acknowledged change of users and
+     * roles. For proposals whose auth revision is not checked when they are applied: etcd does not
+     * check it either, so the check must precede the proposal. Needs a quorum while auth is on.
+     */
+    Caller linearizable() {
+        if (auth().enabled()) node.linearizablePoint().join();
+        return current();
+    }
+
+    /** As {@link #requireRoot}, by {@link #linearizable}. */
+    void requireRootToPropose() {
+        Caller caller = linearizable();
+        auth().requireRoot(caller);
+    }
+
     private Caller find() {
         AuthState auth = auth();
         if (!auth.enabled()) {

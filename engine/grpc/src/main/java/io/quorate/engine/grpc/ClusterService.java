@@ -60,7 +60,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
                     var added =
                             new io.quorate.engine.state.Member(
                                     id, "", urls, List.of(), request.getIsLearner());
-                    callers.requireRoot();
+                    callers.requireRootToPropose();
                     node.reconfigure(new Command.MemberAdd(added)).join();
                     return MemberAddResponse.newBuilder()
                             .setHeader(header())
@@ -77,7 +77,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
         Unary.answer(
                 observer,
                 () -> {
-                    callers.requireRoot();
+                    callers.requireRootToPropose();
                     node.reconfigure(new Command.MemberRemove(request.getID())).join();
                     return MemberRemoveResponse.newBuilder()
                             .setHeader(header())
@@ -94,7 +94,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 observer,
                 () -> {
                     List<String> urls = urls(request.getPeerURLsList());
-                    callers.requireRoot();
+                    callers.requireRootToPropose();
                     node.reconfigure(new Command.MemberUpdate(request.getID(), urls)).join();
                     return MemberUpdateResponse.newBuilder()
                             .setHeader(header())
@@ -110,7 +110,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
         Unary.answer(
                 observer,
                 () -> {
-                    callers.requireRoot();
+                    callers.requireRootToPropose();
                     node.reconfigure(new Command.MemberPromote(request.getID()), callers.token())
                             .join();
                     return MemberPromoteResponse.newBuilder()

@@ -124,7 +124,7 @@ final class KvService extends KVGrpc.KVImplBase {
         Unary.answer(
                 observer,
                 () -> {
-                    callers.requireRoot();
+                    callers.requireRootToPropose();
                     return answers.compact(compact(Requests.compact(request)));
                 });
     }

@@ -45,7 +45,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
         Unary.answer(
                 observer,
                 () -> {
-                    Caller caller = requireUser();
+                    Caller caller = requireUserToPropose();
                     Result.LeaseGrant granted =
                             (Result.LeaseGrant)
                                     node.grantLease(request.getID(), request.getTTL(), caller)
@@ -65,7 +65,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 observer,
                 () -> {
                     Command revoke = new Command.LeaseRevoke(request.getID());
-                    Result done = node.propose(revoke, requireUser()).join();
+                    Result done = node.propose(revoke, requireUserToPropose()).join();
                     return LeaseRevokeResponse.newBuilder()
                             .setHeader(answers.header(done.revision()))
                             .build();
@@ -126,6 +126,12 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
     /** The caller of what every user may do (SE-93). */
     private Caller requireUser() {
         Caller caller = callers.current();
+        callers.auth().requireUser(caller);
+        return caller;
+    }
+
+    private Caller requireUserToPropose() {
+        Caller caller = callers.linearizable();
         callers.auth().requireUser(caller);
         return caller;
     }

@@ -87,7 +87,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
                     if (request.getAction() == AlarmRequest.AlarmAction.GET) {
                         callers.requireUser();
                     } else {
-                        callers.requireRoot();
+                        callers.requireRootToPropose();
                     }
                     return alarms(alarms(request));
                 });
@@ -192,7 +192,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
         Unary.answer(
                 observer,
                 () -> {
-                    callers.requireRoot();
+                    callers.requireRootToPropose();
                     return DowngradeResponse.newBuilder()
                             .setVersion(downgrade(request))
                             .setHeader(answers.header(node.state().revision()))
@@ -258,7 +258,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
         Unary.answer(
                 observer,
                 () -> {
-                    callers.requireRoot();
+                    callers.requireRootToPropose();
                     node.moveLeader(request.getTargetID()).join();
                     return MoveLeaderResponse.getDefaultInstance();
                 });

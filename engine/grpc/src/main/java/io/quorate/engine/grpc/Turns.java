@@ -105,7 +105,7 @@ final class Turns {
     }
 
     private long newSession() {
-        Caller caller = callers.current();
+        Caller caller = callers.linearizable();
         callers.auth().requireUser(caller);
         return ((Result.LeaseGrant) node.grantLease(0, SESSION_SECONDS, caller).join()).id();
     }

@@ -191,7 +191,7 @@ final class Assembly {
 
         // What goes on over time: the member's place in the cluster, leases, tokens.
         this.publication =
-                new Publication(identity, config, timeout, proposer::propose, shutdown::hasBegun);
+                new Publication(identity, config, timeout, this::publish, shutdown::hasBegun);
         var versions = new MemberVersions(memberId, state::members, requests);
         this.version =
                 new ClusterVersionAgreement(
@@ -213,7 +213,13 @@ final class Assembly {
                         command -> proposer.propose(command, state.auth().root()));
         this.lessor = lessor();
         this.authentication =
-                new Authentication(state, config.tokens(), nanoTime, runtime.wallClock(), timeout);
+                new Authentication(
+                        state,
+                        config.tokens(),
+                        nanoTime,
+                        runtime.wallClock(),
+                        timeout,
+                        inbox::linearizablePoint);
 
         // Raft over the log, the other members, and the two loops.
         var snapshots =
@@ -257,6 +263,11 @@ final class Assembly {
                         peers.map(way -> leaseQuestions()),
                         this::leading,
                         nanoTime);
+    }
+
+    /** The first sync point for tokens: a member that serves clients accepts new ones. */
+    private CompletableFuture<Result> publish(Command attributes) {
+        return authentication.sync(() -> proposer.propose(attributes));
     }
 
     private boolean leading() {

@@ -18,7 +18,6 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -31,9 +30,15 @@ final class DebugPages implements HttpService {
     private static final long NANOS_OF_A_MILLI = 1_000_000;
 
     private final Node node;
+    private final String commandLine;
 
-    DebugPages(Node node) {
+    /**
+     * @param commandLine without secrets; the JVM's own arguments may hold any and are never shown
+     */
+    DebugPages(Node node, List<String> commandLine) {
         this.node = node;
+        this.commandLine =
+                commandLine.stream().map(JsonWriter::quote).collect(Collectors.joining(","));
     }
 
     @Override
@@ -43,7 +48,7 @@ final class DebugPages implements HttpService {
 
     private void vars(ServerRequest request, ServerResponse response) {
         List<String> vars = new ArrayList<>();
-        vars.add("\"cmdline\": [" + commandLine() + "]");
+        vars.add("\"cmdline\": [" + commandLine + "]");
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean os) {
             vars.add("\"file_descriptor_limit\": " + os.getMaxFileDescriptorCount());
         }
@@ -51,15 +56,6 @@ final class DebugPages implements HttpService {
         vars.add("\"raft.status\": " + node.raftStatusJson().join());
         response.header(FORMAT);
         PlainAnswers.send(request, response, "{\n" + String.join(",\n", vars) + "\n}\n");
-    }
-
-    private static String commandLine() {
-        ProcessHandle.Info info = ProcessHandle.current().info();
-        List<String> words = new ArrayList<>();
-        info.command().ifPresent(words::add);
-        Optional<String[]> arguments = info.arguments();
-        arguments.ifPresent(all -> words.addAll(List.of(all)));
-        return words.stream().map(JsonWriter::quote).collect(Collectors.joining(","));
     }
 
     private static String memory() {

@@ -11,7 +11,6 @@ import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.listener.PlainAnswers;
 import io.quorate.engine.node.Node;
-import io.quorate.engine.state.AuthState;
 import io.quorate.engine.state.Caller;
 import io.quorate.engine.state.Command;
 import io.quorate.engine.state.EtcdError;
@@ -84,11 +83,12 @@ final class MembersPages implements HttpService {
     }
 
     private void requireRoot(ServerRequest request) {
-        AuthState auth = node.state().auth();
-        if (!auth.enabled()) return;
+        if (!node.state().auth().enabled()) return;
+        node.linearizablePoint().join();
         String token = token(request);
-        auth.requireRoot(
-                token.isEmpty() ? Caller.NOBODY : node.authentication().caller(token).join());
+        Caller caller =
+                token.isEmpty() ? Caller.NOBODY : node.authentication().caller(token).join();
+        node.state().auth().requireRoot(caller);
     }
 
     /** Empty for none. */

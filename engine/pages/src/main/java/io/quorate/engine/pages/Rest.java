@@ -1,7 +1,12 @@
 package io.quorate.engine.pages;
 
+import io.helidon.http.HeaderNames;
+import io.helidon.http.Status;
+import io.helidon.webserver.http.FilterChain;
 import io.helidon.webserver.http.HttpRouting;
 import io.helidon.webserver.http.HttpService;
+import io.helidon.webserver.http.RoutingRequest;
+import io.helidon.webserver.http.RoutingResponse;
 import io.quorate.api.listener.Cors;
 import io.quorate.api.listener.HangUp;
 import io.quorate.api.listener.KnownHosts;
@@ -10,6 +15,7 @@ import io.quorate.engine.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
 
 import java.time.Clock;
+import java.util.List;
 import java.util.Set;
 
 /** The plain HTTP side of a member, mounted on a Helidon listener. */
@@ -32,7 +38,7 @@ public final class Rest {
 
     /** As below, for a member that may be called by any host name. */
     public Rest(Node node, MetricRegistry metrics, Set<String> corsOrigins) {
-        this(node, metrics, corsOrigins, ANY_HOST);
+        this(node, metrics, corsOrigins, ANY_HOST, List.of("etcd"));
     }
 
     /**
@@ -41,8 +47,14 @@ public final class Rest {
      * @param corsOrigins origins that browsers may call from, or {@link #ANY_ORIGIN} (HT-19)
      * @param hosts names that requests to client listeners may have in their Host header, without
      *     ports, or {@link #ANY_HOST} (HT-20)
+     * @param commandLine what /debug/vars shows to anybody, so without secrets
      */
-    public Rest(Node node, MetricRegistry metrics, Set<String> corsOrigins, Set<String> hosts) {
+    public Rest(
+            Node node,
+            MetricRegistry metrics,
+            Set<String> corsOrigins,
+            Set<String> hosts,
+            List<String> commandLine) {
         ProcessMetrics.register(metrics);
         this.version = new VersionPage(node);
         this.health = new HealthPages(node, metrics);
@@ -50,9 +62,9 @@ public final class Rest {
         this.leases = new LeasePages(node);
         this.peerProbes = new PeerProbes(node, Clock.systemDefaultZone());
         this.metricsPage = new MetricsPage(metrics);
-        this.debug = new DebugPages(node);
+        this.debug = new DebugPages(node, commandLine);
         this.hosts = new KnownHosts(hosts);
-        this.cors = new Cors(corsOrigins);
+        this.cors = new Cors(corsOrigins, hosts);
     }
 
     /** All pages of a client listener, and 404 for the rest. To be called after other routes. */
@@ -73,9 +85,24 @@ public final class Rest {
         routing.any(PlainAnswers::notFound);
     }
 
+    /** No web page has business on a peer listener, whatever {@code --cors} says. */
+    private static void rejectOrigins(
+            FilterChain chain, RoutingRequest request, RoutingResponse response) {
+        if (request.headers().contains(HeaderNames.ORIGIN)) {
+            PlainAnswers.error(
+                    request,
+                    response,
+                    Status.FORBIDDEN_403,
+                    "peer URLs do not serve browsers; use a client URL");
+        } else {
+            chain.proceed();
+        }
+    }
+
     /** What a peer listener answers beside raft's own traffic. */
     public void addPeerTo(HttpRouting.Builder routing) {
         routing.addFilter(new HangUp())
+                .addFilter(Rest::rejectOrigins)
                 .register(version)
                 .register(members)
                 .register(leases)

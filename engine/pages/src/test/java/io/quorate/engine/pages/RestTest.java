@@ -340,7 +340,8 @@ class RestTest {
     void onlyKnownHostsMayBeAskedFor() throws Exception {
         node = start(single());
         HttpRouting.Builder routing = HttpRouting.builder();
-        new Rest(node, metrics, Rest.ANY_ORIGIN, Set.of("db.example", "::1")).addTo(routing);
+        new Rest(node, metrics, Rest.ANY_ORIGIN, Set.of("db.example", "::1"), List.of("etcd"))
+                .addTo(routing);
         listen(routing);
         assertEquals("200", askFor("db.example"));
         assertEquals("200", askFor("db.example:2379"));

@@ -69,21 +69,29 @@ final class ChosenFrontEnds {
         KnownHosts hosts = new KnownHosts(config.web().hostWhitelist());
         HttpCalls all = HttpCalls.NONE;
         for (FrontEnd frontEnd : chosen) {
-            Cors cors = new Cors(frontEnd.followsCors() ? config.web().corsOrigins() : Set.of());
+            Cors cors =
+                    new Cors(
+                            frontEnd.followsCors() ? config.web().corsOrigins() : Set.of(),
+                            hostNames());
             all = new GuardedCalls(frontEnd.open(host), hosts, cors).or(all);
         }
         return all;
     }
 
-    /** What they may tell about the member. */
-    Installation installation() {
+    /** Returns the configured names by which clients reach the member, without ports. */
+    Set<String> hostNames() {
         Set<String> names = new HashSet<>(config.web().hostWhitelist());
         names.remove("*");
         for (MemberUrl url : config.addresses().advertiseClient()) names.add(url.host());
+        return Set.copyOf(names);
+    }
+
+    /** What they may tell about the member. */
+    Installation installation() {
         return new Installation(
                 config.dataDir(),
                 config.upkeep().effectiveQuotaBytes(),
-                Set.copyOf(names),
+                hostNames(),
                 plugins.listed().stream().map(ChosenFrontEnds::shown).toList(),
                 config.web().frontEnds().changedFlags());
     }

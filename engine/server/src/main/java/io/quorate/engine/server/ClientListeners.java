@@ -4,6 +4,7 @@ import static java.lang.System.Logger.Level.ERROR;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.gateway.Gateway;
@@ -18,6 +19,7 @@ import io.quorate.api.listener.GrpcMount;
 import io.quorate.api.listener.GuardedCalls;
 import io.quorate.api.listener.KnownHosts;
 import io.quorate.api.listener.Listener;
+import io.quorate.api.listener.OriginPolicy;
 import io.quorate.api.listener.WaitingConnections;
 import io.quorate.api.text.LogFields;
 import io.quorate.api.text.MemberUrl;
@@ -68,6 +70,7 @@ final class ClientListeners implements AutoCloseable {
     private final BooleanSupplier closing;
     private final Oversight oversight;
     private final List<ServerServiceDefinition> services;
+    private final OriginPolicy origins;
 
     /** The same services as JSON, and the front ends. */
     private final HttpCalls calls;
@@ -108,12 +111,13 @@ final class ClientListeners implements AutoCloseable {
         this.closing = closing;
         this.oversight = oversight;
         this.services = Services.all(node, serviceSettings(), oversight, metrics);
+        this.origins = new OriginPolicy(config.web().corsOrigins(), frontEnds.hostNames());
         HttpCalls json = config.web().gateway() ? gateway() : HttpCalls.NONE;
         HttpCalls guarded =
                 new GuardedCalls(
                         json,
                         new KnownHosts(config.web().hostWhitelist()),
-                        new Cors(config.web().corsOrigins()));
+                        new Cors(config.web().corsOrigins(), frontEnds.hostNames()));
         this.calls = guarded.or(frontEnds.open(host(frontEnds)));
         this.registry = config.web().registry().map(this::registry);
     }
@@ -234,6 +238,10 @@ final class ClientListeners implements AutoCloseable {
             List<ServerServiceDefinition> grpc,
             CompletableFuture<Void> served) {
         Traffic traffic = grpc.isEmpty() ? Traffic.NONE : new ClientTraffic(metrics);
+        List<ServerServiceDefinition> guarded =
+                grpc.stream()
+                        .map(service -> ServerInterceptors.intercept(service, origins))
+                        .toList();
         return Listener.start(
                 url,
                 routing,
@@ -242,7 +250,7 @@ final class ClientListeners implements AutoCloseable {
                 config.machine().reusePort(),
                 listener -> {
                     listener.maxTcpConnections(connectionsPerListener());
-                    mounts.add(GrpcMount.install(listener, grpc, calls, connection(), traffic));
+                    mounts.add(GrpcMount.install(listener, guarded, calls, connection(), traffic));
                     WaitingConnections.inFrontOf(listener, served);
                 });
     }

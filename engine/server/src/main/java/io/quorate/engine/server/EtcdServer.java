@@ -87,7 +87,12 @@ public final class EtcdServer implements AutoCloseable {
         this.node = startNode(plugins, directory, cluster, running);
         started.complete(node);
         this.rest =
-                new Rest(node, metrics, config.web().corsOrigins(), config.web().hostWhitelist());
+                new Rest(
+                        node,
+                        metrics,
+                        config.web().corsOrigins(),
+                        config.web().hostWhitelist(),
+                        config.web().commandLine());
         this.clients =
                 new ClientListeners(
                         config,

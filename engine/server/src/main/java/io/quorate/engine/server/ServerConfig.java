@@ -212,19 +212,22 @@ public record ServerConfig(
     /**
      * The callers that plain HTTP is open to, and the calls.
      *
-     * @param corsOrigins origins that browsers may call from; {@code *} for all (FL-73)
+     * @param corsOrigins origins that browsers may call from; {@code *} opens only the monitoring
+     *     endpoints to all (FL-73)
      * @param hostWhitelist names that requests may have in their Host header; {@code *} for all
      *     (FL-74)
      * @param gateway whether the API is served as JSON (GW-01)
      * @param frontEnds what else is served, such as the v2 API (FX-01)
      * @param registry for members of new clusters, where there is one (DS-10)
+     * @param commandLine what /debug/vars shows to anybody, so without secrets
      */
     public record Web(
             Set<String> corsOrigins,
             Set<String> hostWhitelist,
             boolean gateway,
             FrontEnds frontEnds,
-            Optional<Registry> registry) {
+            Optional<Registry> registry,
+            List<String> commandLine) {
         /** etcd's defaults. */
         public static final Web ANYBODY =
                 new Web(
@@ -237,6 +240,17 @@ public record ServerConfig(
         public Web {
             corsOrigins = Set.copyOf(corsOrigins);
             hostWhitelist = Set.copyOf(hostWhitelist);
+            commandLine = List.copyOf(commandLine);
+        }
+
+        /** For a member without a command line. */
+        public Web(
+                Set<String> corsOrigins,
+                Set<String> hostWhitelist,
+                boolean gateway,
+                FrontEnds frontEnds,
+                Optional<Registry> registry) {
+            this(corsOrigins, hostWhitelist, gateway, frontEnds, registry, List.of("etcd"));
         }
     }
 

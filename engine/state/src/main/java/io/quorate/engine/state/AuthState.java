@@ -140,6 +140,11 @@ public final class AuthState {
         if (!allowed) requireRoot(caller);
     }
 
+    /** Returns whether the user exists. */
+    public boolean hasUser(String user) {
+        return users.containsKey(user);
+    }
+
     /** Whether there is such a user, and it has the role. */
     public boolean hasRole(String user, String role) {
         User known = users.get(user);

@@ -120,10 +120,15 @@ final class AuthStore {
     /** Turns auth on (AU-01). This changes no user and no role, so the auth revision stays. */
     private void enable(WriteBatch batch) {
         if (state.enabled()) return;
-        User root = state.user(User.ROOT).orElseThrow(EtcdError.ROOT_USER_NOT_EXIST::exception);
-        if (!root.isRoot()) throw EtcdError.ROOT_ROLE_NOT_EXIST.exception();
+        requireRootUser();
         batch.put(Keyspaces.AUTH, ENABLED, ON);
         state = new AuthState(true, state.revision(), users(), roles());
+    }
+
+    /** Checks the precondition for enabling auth: a user root with the role root. */
+    void requireRootUser() {
+        User root = state.user(User.ROOT).orElseThrow(EtcdError.ROOT_USER_NOT_EXIST::exception);
+        if (!root.isRoot()) throw EtcdError.ROOT_ROLE_NOT_EXIST.exception();
     }
 
     /** Turns auth off (AU-02). */

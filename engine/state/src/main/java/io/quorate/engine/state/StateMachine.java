@@ -1,6 +1,7 @@
 package io.quorate.engine.state;
 
 import io.quorate.engine.tree.Tree;
+import io.quorate.engine.tree.TreeAnswer;
 import io.quorate.engine.tree.TreeCommand;
 import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.Install;
@@ -9,6 +10,7 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.WriteBatch;
 
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -44,6 +46,9 @@ import java.util.function.Function;
 public final class StateMachine implements AutoCloseable {
     /** A caller that waits for its answer to the end. */
     static final BooleanSupplier STAYS = () -> false;
+
+    /** The meta row of {@link #v2IndexAtAuthEnable}. etcd has none, so it is not hashed. */
+    static final String AUTH_ENABLED_AT = "authEnabledAt";
 
     private final StateStore store;
     private final StateOptions options;
@@ -216,10 +221,35 @@ public final class StateMachine implements AutoCloseable {
             }
             case Command.TreeChange(TreeCommand change) ->
                     new Result.TreeChange(writer.revision(), tree.apply(change, batch));
-            case AuthCommand users ->
-                    content.auth()
-                            .apply(users, writer.revision(), at.index(), rules.amongEtcd(), batch);
+            case AuthCommand users -> applyAuth(users, at);
         };
+    }
+
+    private Result applyAuth(AuthCommand command, Applied at) {
+        Writer writer = content.writer();
+        boolean wasEnabled = auth().enabled();
+        if (command instanceof AuthCommand.Enable && !wasEnabled && hasV2Accounts()) {
+            content.auth().requireRootUser();
+            // Written first: no reader may see auth enabled together with the previous value.
+            putMeta(
+                    AUTH_ENABLED_AT,
+                    ByteBuffer.allocate(Long.BYTES).putLong(tree().index()).array());
+        }
+        return content.auth()
+                .apply(command, writer.revision(), at.index(), rules.amongEtcd(), writer.batch());
+    }
+
+    private boolean hasV2Accounts() {
+        return tree().peek(Tree.AUTH) instanceof TreeAnswer.Found;
+    }
+
+    /**
+     * Returns the index of the v2 store at the last {@code auth enable} that found v2 accounts, or
+     * 0. Accounts that were written up to that index grant nothing while auth is on. Thread-safe.
+     */
+    public long v2IndexAtAuthEnable() {
+        byte[] row = meta(AUTH_ENABLED_AT);
+        return row == null ? 0 : ByteBuffer.wrap(row).getLong();
     }
 
     /**

@@ -17,7 +17,13 @@ import java.util.zip.CRC32C;
  */
 final class StoreHasher {
     private static final Set<String> OWN_MARKS =
-            Set.of("consistent_index", "term", "storageVersion", "confState", Rules.ROW);
+            Set.of(
+                    "consistent_index",
+                    "term",
+                    "storageVersion",
+                    "confState",
+                    Rules.ROW,
+                    StateMachine.AUTH_ENABLED_AT);
     private static final List<Keyspace> BY_NAME =
             Keyspaces.ALL.stream().sorted(Comparator.comparing(Keyspace::name)).toList();
 

@@ -12,10 +12,14 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Finds the user of a caller by the token that it shows. Any thread, but for {@link #applied} and
@@ -23,6 +27,12 @@ import java.util.function.LongSupplier;
  *
  * <p>A token may be shown to a member that has not applied yet what gave it; such a caller waits
  * until it has (SE-101).
+ *
+ * <p>A login entry carries no time, and a member may apply it long after it was committed: when it
+ * replays its log, or catches up after a partition. So the TTL of a simple token starts at the last
+ * <em>sync point</em>: the time at which this member began a read index request or a proposal that
+ * it has since applied. Every entry that it applies afterwards was committed later than that time.
+ * Logins applied before the first sync point give no token. No wall clock is involved.
  */
 public final class Authentication {
     private static final long PURGE_NANOS = 1_000_000_000;
@@ -31,6 +41,22 @@ public final class Authentication {
     private final Tokens tokens;
     private final LongSupplier nanoTime;
     private final long waitNanos;
+    private final Supplier<CompletableFuture<Void>> readIndex;
+
+    /** By user: the auth revision at which it was created or its password last changed. */
+    private final Map<String, Long> credentialRevisions = new ConcurrentHashMap<>();
+
+    /** Stands in for {@link #credentialRevisions} of changes that this process did not apply. */
+    private volatile long oldestKnownRevision;
+
+    /** The auth revision, published only after the tokens that it invalidates are dropped. */
+    private volatile long revision;
+
+    /** The latest sync point, or the time of construction while {@link #synced} is false. */
+    private final AtomicLong syncPoint;
+
+    private volatile boolean synced;
+    private volatile boolean syncing;
 
     /** Guarded by itself. */
     private final PriorityQueue<Waiter> waiters = new PriorityQueue<>();
@@ -46,32 +72,61 @@ public final class Authentication {
      * @param nanoTime monotonic clock
      * @param wallClock for the end of JSON Web Tokens
      * @param wait how long a caller is kept waiting for a token to be known, at most
+     * @param readIndex starts a read index request, which completes once that index is applied
      */
     public Authentication(
             StateMachine state,
             TokenKind kind,
             LongSupplier nanoTime,
             InstantSource wallClock,
-            Duration wait) {
-        this(state, Tokens.of(kind, nanoTime, wallClock), nanoTime, wait.toNanos());
+            Duration wait,
+            Supplier<CompletableFuture<Void>> readIndex) {
+        this(state, Tokens.of(kind, nanoTime, wallClock), nanoTime, wait.toNanos(), readIndex);
     }
 
     /**
      * @param waitNanos how long a caller is kept waiting for its token to be known, at most
      */
-    Authentication(StateMachine state, Tokens tokens, LongSupplier nanoTime, long waitNanos) {
+    Authentication(
+            StateMachine state,
+            Tokens tokens,
+            LongSupplier nanoTime,
+            long waitNanos,
+            Supplier<CompletableFuture<Void>> readIndex) {
         this.state = state;
         this.tokens = tokens;
         this.nanoTime = nanoTime;
         this.waitNanos = waitNanos;
         this.reached = state.applied().index();
         this.purged = nanoTime.getAsLong();
+        this.readIndex = readIndex;
+        this.syncPoint = new AtomicLong(purged);
+        this.revision = state.auth().revision();
+        this.oldestKnownRevision = revision;
+    }
+
+    /**
+     * Runs an operation whose success makes its start a sync point.
+     *
+     * @param operation starts a read index request or a proposal of this member
+     * @return its outcome, after the sync point has been recorded
+     */
+    public <T> CompletableFuture<T> sync(Supplier<CompletableFuture<T>> operation) {
+        long start = nanoTime.getAsLong();
+        return operation
+                .get()
+                .thenApply(result -> {
+                    syncPoint.updateAndGet(last -> start - last > 0 ? start : last);
+                    synced = true;
+                    return result;
+                });
     }
 
     /**
      * Whose token it is, with the auth revision of now. Fails with INVALID_AUTH_TOKEN for one that
-     * this member does not know, or STOPPED. While auth is off nobody's tokens are looked at
-     * (SE-107).
+     * this member does not know, AUTH_OLD_REVISION for one that was issued before its user's
+     * password changed, its user was deleted or auth was disabled, or STOPPED. While auth is off
+     * nobody's tokens are looked at (SE-107).
      */
     public CompletableFuture<Caller> caller(String token) {
         if (!state.auth().enabled()) {
@@ -93,8 +148,19 @@ public final class Authentication {
 
     /** The revision first: whose token is dropped meanwhile then comes with an old one. */
     private Caller known(String token) {
-        long revision = state.auth().revision();
-        return tokens.caller(token, revision).orElseThrow(EtcdError.INVALID_AUTH_TOKEN::exception);
+        long current = revision;
+        Caller caller =
+                tokens.caller(token, current).orElseThrow(EtcdError.INVALID_AUTH_TOKEN::exception);
+        if (caller.authRevision() < current && !hasSameCredentials(caller)) {
+            throw EtcdError.AUTH_OLD_REVISION.exception();
+        }
+        return caller;
+    }
+
+    private boolean hasSameCredentials(Caller caller) {
+        long changed = credentialRevisions.getOrDefault(caller.user(), 0L);
+        return caller.authRevision() >= Math.max(changed, oldestKnownRevision)
+                && state.auth().hasUser(caller.user());
     }
 
     private CompletableFuture<Void> await(long index) {
@@ -129,19 +195,38 @@ public final class Authentication {
     /** A command has been applied; {@link #reached} follows. */
     public void applied(Command command, Result result) {
         switch (command) {
-            case AuthCommand.Authenticate(String user, String prefix) ->
-                    tokens.assigned(user, prefix, (Result.Authenticated) result);
-            case AuthCommand.Disable disable -> tokens.dropAll();
-            case AuthCommand.UserDelete(String name) -> tokens.drop(name);
-            case AuthCommand.UserChangePassword change -> tokens.drop(change.name());
+            case AuthCommand.Authenticate(String user, String prefix) -> {
+                if (synced) {
+                    tokens.assigned(user, prefix, (Result.Authenticated) result, syncPoint.get());
+                }
+            }
+            case AuthCommand.Disable disable -> invalidateAll();
+            case AuthCommand.UserAdd add ->
+                    credentialRevisions.put(add.name(), state.auth().revision());
+            case AuthCommand.UserDelete(String name) -> {
+                credentialRevisions.remove(name);
+                tokens.drop(name);
+            }
+            case AuthCommand.UserChangePassword change -> {
+                credentialRevisions.put(change.name(), state.auth().revision());
+                tokens.drop(change.name());
+            }
             default -> {
                 // Nothing else makes or ends a token.
             }
         }
+        if (command instanceof AuthCommand) revision = state.auth().revision();
     }
 
     /** Another member's state took the place of this one: which tokens ended in it is unknown. */
     public void replaced() {
+        invalidateAll();
+        revision = state.auth().revision();
+    }
+
+    private void invalidateAll() {
+        oldestKnownRevision = state.auth().revision();
+        credentialRevisions.clear();
         tokens.dropAll();
     }
 
@@ -170,6 +255,11 @@ public final class Authentication {
         if (now - purged > PURGE_NANOS) {
             purged = now;
             tokens.purge();
+        }
+        // Also while auth is off: a login may follow "auth enable" within one tick.
+        if (!syncing && now - syncPoint.get() > tokens.syncIntervalNanos().orElse(Long.MAX_VALUE)) {
+            syncing = true;
+            var _ = sync(readIndex).whenComplete((done, failure) -> syncing = false);
         }
     }
 

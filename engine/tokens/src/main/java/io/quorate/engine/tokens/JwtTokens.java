@@ -20,8 +20,8 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * JSON Web Tokens (SE-102, RFC 7519): every member with the key knows the user of a token, without
- * having heard of it. They carry the auth revision, so every change of users and roles ends them;
- * nothing else does before their time.
+ * having heard of it. They carry the auth revision, which {@link Authentication} compares with that
+ * of the user's credentials.
  */
 final class JwtTokens implements Tokens {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.tokens");
@@ -52,7 +52,7 @@ final class JwtTokens implements Tokens {
     }
 
     @Override
-    public void assigned(String user, String prefix, Result.Authenticated result) {
+    public void assigned(String user, String prefix, Result.Authenticated result, long notBefore) {
         // Nothing has to be known to check one.
     }
 

@@ -14,7 +14,7 @@ final class NoTokens implements Tokens {
     }
 
     @Override
-    public void assigned(String user, String prefix, Result.Authenticated result) {}
+    public void assigned(String user, String prefix, Result.Authenticated result, long notBefore) {}
 
     @Override
     public String token(String user, String prefix, Result.Authenticated result) {

@@ -22,6 +22,9 @@ final class SimpleTokens implements Tokens {
     private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     private static final int PREFIX_LENGTH = 16;
 
+    /** A new token loses at most one such part of its TTL at the members that did not issue it. */
+    private static final int SYNCS_PER_TTL = 10;
+
     private final Map<String, Known> known = new ConcurrentHashMap<>();
     private final long ttlNanos;
     private final LongSupplier nanoTime;
@@ -46,12 +49,25 @@ final class SimpleTokens implements Tokens {
     }
 
     @Override
-    public void assigned(String user, String prefix, Result.Authenticated result) {
-        known.put(token(user, prefix, result), new Known(user, nanoTime.getAsLong() + ttlNanos));
+    public void assigned(String user, String prefix, Result.Authenticated result, long notBefore) {
+        known.put(format(prefix, result), new Known(user, notBefore + ttlNanos));
+    }
+
+    @Override
+    public OptionalLong syncIntervalNanos() {
+        return OptionalLong.of(ttlNanos / SYNCS_PER_TTL);
     }
 
     @Override
     public String token(String user, String prefix, Result.Authenticated result) {
+        String token = format(prefix, result);
+        // The member that issues a token knows when its TTL starts.
+        Known issued = known.get(token);
+        if (issued != null) issued.end = nanoTime.getAsLong() + ttlNanos;
+        return token;
+    }
+
+    private static String format(String prefix, Result.Authenticated result) {
         return prefix + "." + Long.toUnsignedString(result.index() - 1);
     }
 

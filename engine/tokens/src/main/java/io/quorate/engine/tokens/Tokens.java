@@ -25,8 +25,20 @@ interface Tokens {
     /** What a proposal to authenticate carries: random letters, or nothing. */
     String prefix();
 
-    /** The apply thread has authenticated a user, whichever member was asked. */
-    void assigned(String user, String prefix, Result.Authenticated result);
+    /**
+     * Registers the token of an applied login, whichever member served it.
+     *
+     * @param notBefore a time on the monotonic clock at which the login was not yet committed
+     */
+    void assigned(String user, String prefix, Result.Authenticated result, long notBefore);
+
+    /**
+     * Returns how old the {@code notBefore} of {@link #assigned} may become, in nanoseconds; empty
+     * if it is not used.
+     */
+    default OptionalLong syncIntervalNanos() {
+        return OptionalLong.empty();
+    }
 
     /**
      * The token for the user who asked here.

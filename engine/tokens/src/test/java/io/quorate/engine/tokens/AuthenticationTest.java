@@ -20,6 +20,8 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -34,9 +36,31 @@ class AuthenticationTest {
                     new MemoryStorageProvider().openState(StorageTesting.env(Path.of("unused"))));
     private long now = Long.MAX_VALUE - WAIT / 2;
     private long index;
-    private final Authentication authentication =
-            new Authentication(
-                    state, new SimpleTokens(TTL, () -> now, new Random(1)), () -> now, WAIT);
+
+    /** The outcome of read index requests; incomplete while the member is partitioned. */
+    private CompletableFuture<Void> readIndex = CompletableFuture.completedFuture(null);
+
+    private Authentication authentication = start(new SimpleTokens(TTL, () -> now, new Random(1)));
+
+    private Authentication start(Tokens tokens) {
+        return new Authentication(state, tokens, () -> now, WAIT, () -> readIndex);
+    }
+
+    private void sync() {
+        authentication.sync(() -> CompletableFuture.completedFuture(null)).join();
+    }
+
+    /** Applies a login that another member has served. */
+    private String remoteLogin(String user) {
+        AuthCommand.Authenticate command = authentication.authenticate(user);
+        apply(command);
+        return command.tokenPrefix() + "." + (index - 1);
+    }
+
+    private void useJwt() {
+        var kind = new TokenKind.Jwt("HS256", new byte[32], new byte[0], Duration.ofHours(1));
+        authentication = start(Tokens.of(kind, () -> now, InstantSource.system()));
+    }
 
     private Result apply(AuthCommand command) {
         Applied at = new Applied(++index, 1);
@@ -51,6 +75,7 @@ class AuthenticationTest {
         apply(new AuthCommand.UserGrantRole("root", "root"));
         apply(new AuthCommand.UserAdd("u", "", false));
         apply(new AuthCommand.Enable());
+        sync();
     }
 
     private String login(String user) {
@@ -142,6 +167,86 @@ class AuthenticationTest {
         String replaced = login("root");
         authentication.replaced();
         assertRefused(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(replaced));
+    }
+
+    @Test
+    void loginReplayedAfterRestartGivesNoToken() {
+        enable();
+        authentication = start(new SimpleTokens(TTL, () -> now, new Random(2)));
+        String replayed = remoteLogin("u");
+        sync();
+        assertRefused(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(replayed));
+        assertEquals("u", caller(remoteLogin("u")).user());
+    }
+
+    @Test
+    void loginAppliedAfterPartitionLongerThanTtlGivesNoToken() {
+        enable();
+        readIndex = new CompletableFuture<>();
+        now += TTL / 2;
+        authentication.tick();
+        now += TTL / 2 + 1;
+        String late = remoteLogin("u");
+        readIndex.complete(null);
+        authentication.tick();
+        assertRefused(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(late));
+        assertEquals("u", caller(remoteLogin("u")).user());
+    }
+
+    @Test
+    void idleMemberAcceptsRemoteTokenForNineTenthsOfTtl() {
+        enable();
+        for (int tick = 0; tick < 1234; tick++) {
+            now += TTL / 100;
+            authentication.tick();
+        }
+        String token = remoteLogin("u");
+        now += TTL / 10 * 9;
+        assertEquals("u", caller(token).user());
+    }
+
+    @Test
+    void failedReadIndexIsNoSyncPoint() {
+        enable();
+        readIndex = CompletableFuture.failedFuture(EtcdError.TIMEOUT.exception());
+        now += TTL + 1;
+        authentication.tick();
+        assertRefused(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(remoteLogin("u")));
+    }
+
+    @Test
+    void jwtIsRejectedOnceItsCredentialsChanged() {
+        useJwt();
+        enable();
+        var add = new AuthCommand.UserAdd("u", "", false);
+        var delete = new AuthCommand.UserDelete("u");
+        List<List<AuthCommand>> changes =
+                List.of(
+                        List.of(new AuthCommand.UserChangePassword("u", "")),
+                        List.of(delete, add),
+                        List.of(new AuthCommand.Disable(), new AuthCommand.Enable()),
+                        List.of(delete));
+        for (List<AuthCommand> change : changes) {
+            String token = login("u");
+            apply(new AuthCommand.UserChangePassword("root", ""));
+            assertEquals("u", caller(token).user(), "a change of another user must not matter");
+            change.forEach(this::apply);
+            assertRefused(EtcdError.AUTH_OLD_REVISION, authentication.caller(token));
+        }
+    }
+
+    @Test
+    void jwtFromBeforePasswordChangeStaysRejectedAfterSnapshotInstallAndRestart() {
+        useJwt();
+        enable();
+        String old = login("u");
+        apply(new AuthCommand.UserChangePassword("u", ""));
+        String fresh = login("u");
+        for (Runnable event : List.<Runnable>of(authentication::replaced, this::useJwt)) {
+            event.run();
+            assertRefused(EtcdError.AUTH_OLD_REVISION, authentication.caller(old));
+            assertEquals("u", caller(fresh).user());
+        }
     }
 
     @Test

@@ -24,8 +24,8 @@ import java.util.function.Predicate;
  * on           on           users of v2 by their roles, users of v3 with the role root
  * </pre>
  *
- * So no client comes in here that would not by v3, unless root has made it a user of v2. Any
- * thread.
+ * In the last row only v2 users and roles that were created since v3 auth was enabled count. So no
+ * client is admitted that v3 would reject, unless root has created a v2 user for it. Thread-safe.
  */
 final class Access {
     private static final String INSUFFICIENT = "Insufficient credentials";
@@ -161,9 +161,9 @@ final class Access {
 
     /** The roles of a user of v2; empty for who is none, or has another password. */
     private Optional<List<Role>> roles(Login login) {
-        return accounts.user(login.name)
+        return accounts.activeUser(login.name)
                 .filter(user -> shows(login, user.hash().getBytes(StandardCharsets.US_ASCII)))
-                .map(accounts::roles);
+                .map(accounts::activeRoles);
     }
 
     private boolean isRoot(AuthState v3, Login login) {

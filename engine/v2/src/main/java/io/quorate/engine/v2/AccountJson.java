@@ -2,12 +2,16 @@ package io.quorate.engine.v2;
 
 import io.quorate.api.text.JsonReader;
 import io.quorate.api.text.JsonWriter;
+import io.quorate.engine.state.Caller;
 
 import java.util.ArrayList;
 import java.util.List;
 
 /** Users and roles as etcd writes them, in the tree and to clients. */
 final class AccountJson {
+    /** No client can forge it: an unmarked account ends with an array or an object. */
+    private static final String V3_AUTH_MARK = ",\"v3Auth\":true}";
+
     private AccountJson() {}
 
     /**
@@ -146,6 +150,20 @@ final class AccountJson {
         JsonWriter json = JsonWriter.likeGo();
         write(role, json);
         return json.toString();
+    }
+
+    /**
+     * Marks a stored account if its writer was authenticated under v3 auth. etcd ignores the field.
+     * While v3 auth is off, the account is stored as etcd stores it.
+     */
+    static String writtenBy(Caller caller, String account) {
+        if (caller.equals(Caller.NOBODY)) return account;
+        return account.substring(0, account.length() - 1) + V3_AUTH_MARK;
+    }
+
+    /** Returns whether {@link #writtenBy} has marked a stored account. */
+    static boolean isWrittenUnderV3Auth(String account) {
+        return account.endsWith(V3_AUTH_MARK);
     }
 
     /** A user with the names of its roles, as it is answered to a change. */

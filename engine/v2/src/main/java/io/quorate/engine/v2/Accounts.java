@@ -1,6 +1,7 @@
 package io.quorate.engine.v2;
 
 import io.quorate.engine.state.Caller;
+import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.tree.Change;
 import io.quorate.engine.tree.Tree;
 import io.quorate.engine.tree.TreeAnswer;
@@ -21,6 +22,10 @@ import java.util.function.UnaryOperator;
  * The users and roles of the v2 API, in the tree beside the keys, where etcd keeps them and in its
  * form: {@code /2/users/NAME}, {@code /2/roles/NAME}, {@code /2/enabled}. Any thread.
  *
+ * <p>While v3 auth is on, an account is <em>active</em> only if it was created since v3 auth was
+ * last enabled. The index of its last write shows that. The state lacks the index to compare with
+ * if etcd or an earlier release enabled auth, so accounts written under v3 auth are also marked.
+ *
  * <p>Changes throw a {@link MessageFailure} in etcd's words when they are refused.
  */
 final class Accounts {
@@ -40,7 +45,39 @@ final class Accounts {
     }
 
     Optional<User> user(String name) {
-        return file(USERS + name).map(file -> AccountJson.user(file.value()));
+        return account(USERS, name).map(file -> AccountJson.user(file.value()));
+    }
+
+    /** Returns the user, unless it is missing or inactive. */
+    Optional<User> activeUser(String name) {
+        return account(USERS, name)
+                .filter(this::isActive)
+                .map(file -> AccountJson.user(file.value()));
+    }
+
+    /** Returns the roles of a user, without missing and inactive ones. */
+    List<Role> activeRoles(User user) {
+        return user.roles().stream().map(this::activeRole).flatMap(Optional::stream).toList();
+    }
+
+    private Optional<Role> activeRole(String name) {
+        return name.equals(Role.ROOT_NAME)
+                ? Optional.of(Role.ROOT)
+                : account(ROLES, name)
+                        .filter(this::isActive)
+                        .map(file -> AccountJson.role(file.value()));
+    }
+
+    private boolean isActive(TreeNode.File account) {
+        StateMachine state = replica.node().state();
+        return !state.auth().enabled()
+                || AccountJson.isWrittenUnderV3Auth(account.value())
+                        && account.modified() > state.v2IndexAtAuthEnable();
+    }
+
+    /** A name is one path segment; with any other, the lookup would leave the directory. */
+    private Optional<TreeNode.File> account(String directory, String name) {
+        return name.contains("/") ? Optional.empty() : file(directory + name);
     }
 
     /** By name. */
@@ -51,7 +88,7 @@ final class Accounts {
     Optional<Role> role(String name) {
         return name.equals(Role.ROOT_NAME)
                 ? Optional.of(Role.ROOT)
-                : file(ROLES + name).map(file -> AccountJson.role(file.value()));
+                : account(ROLES, name).map(file -> AccountJson.role(file.value()));
     }
 
     /** By name, with the one that nobody made. */
@@ -94,6 +131,7 @@ final class Accounts {
     }
 
     void create(User user, Caller caller) {
+        requireValidName(user.name());
         create(
                 USERS + user.name(),
                 AccountJson.text(user),
@@ -103,6 +141,7 @@ final class Accounts {
 
     void create(Role role, Caller caller) {
         requireNotRoot(role.name());
+        requireValidName(role.name());
         create(
                 ROLES + role.name(),
                 AccountJson.text(role),
@@ -112,7 +151,8 @@ final class Accounts {
 
     private void create(String path, String value, String otherwise, Caller caller) {
         makeDirectories(caller);
-        TreeAnswer answer = replica.apply(creation(path, value, false), caller);
+        String stored = AccountJson.writtenBy(caller, value);
+        TreeAnswer answer = replica.apply(creation(path, stored, false), caller);
         if (answer instanceof Refusal) {
             throw refused(409, otherwise);
         }
@@ -167,13 +207,19 @@ final class Accounts {
         while (true) {
             replica.catchUp();
             TreeNode.File old = file(path).orElseThrow(() -> refused(404, otherwise));
+            if (!isActive(old)) {
+                // An update would activate a password or permissions that anybody may have set.
+                throw refused(
+                        409,
+                        "this account was created before v3 auth was enabled and grants nothing; delete it and create it again");
+            }
             T changed = change.apply(old.value());
             TreeAnswer answer =
                     replica.apply(
                             new TreeCommand.CompareAndSwap(
                                     path,
                                     new Expected("", old.modified()),
-                                    writer.apply(changed),
+                                    AccountJson.writtenBy(caller, writer.apply(changed)),
                                     0,
                                     false,
                                     replica.time()),
@@ -226,6 +272,10 @@ final class Accounts {
 
     private void switchTo(String value, Caller caller) {
         replica.apply(new TreeCommand.Update(ENABLED, value, 0, false, replica.time()), caller);
+    }
+
+    private static void requireValidName(String name) {
+        if (name.contains("/")) throw refused(400, "a name must not contain a slash");
     }
 
     private static void requireNotRoot(String role) {

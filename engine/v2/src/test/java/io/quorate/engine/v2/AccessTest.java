@@ -75,6 +75,102 @@ class AccessTest {
         assertEquals(401, status("GET /v2/keys/a"));
     }
 
+    /** The v2 users "root" and "x"; the latter has the role "all". */
+    private void createV2Accounts(String admin) {
+        for (String request :
+                List.of(
+                        "PUT%s /v2/auth/users/root {\"user\":\"root\",\"password\":\"2\"}",
+                        "PUT%s /v2/auth/roles/all {\"role\":\"all\",\"permissions\":{\"kv\":{\"read\":[\"/*\"],\"write\":[\"/*\"]}}}",
+                        "PUT%s /v2/auth/users/x {\"user\":\"x\",\"password\":\"2\",\"roles\":[\"all\"]}",
+                        "PUT%s /v2/auth/enable")) {
+            assertEquals(2, status(request.formatted(admin)) / 100, request);
+        }
+        assertEquals(200, status("GET@x:2 /v2/keys/"));
+    }
+
+    private void assertV2AccountsGrantNothing() {
+        for (String login : List.of("", "@root:2", "@x:2")) {
+            for (String request :
+                    List.of(
+                            "GET%s /v2/keys/",
+                            "PUT%s /v2/keys/a value=1",
+                            "GET%s /v2/keys/a?wait=true",
+                            "GET%s /v2/members",
+                            "POST%s /v2/members {\"peerURLs\":[\"http://127.0.0.1:9\"]}",
+                            "PUT%s /v2/members/1 {\"peerURLs\":[\"http://127.0.0.1:9\"]}",
+                            "DELETE%s /v2/members/1",
+                            "GET%s /v2/machines",
+                            "GET%s /v2/stats/self",
+                            "GET%s /v2/auth/users",
+                            "PUT%s /v2/auth/users/y {\"user\":\"y\",\"password\":\"y\"}",
+                            "DELETE%s /v2/auth/enable")) {
+                assertEquals(401, status(request.formatted(login)), request.formatted(login));
+            }
+        }
+    }
+
+    @Test
+    void accountsCreatedBeforeV3AuthEnableGrantNothing() {
+        createV2Accounts("");
+        enableV3();
+        assertV2AccountsGrantNothing();
+
+        member.node.propose(new AuthCommand.Disable(), member.node.state().auth().root()).join();
+        assertEquals(200, status("GET@root:2 /v2/auth/users"));
+    }
+
+    @Test
+    void accountsFromAnEarlierPeriodOfV3AuthGrantNothing() {
+        enableV3();
+        createV2Accounts("@root:r");
+        // Enabling it twice starts no new period, whatever has changed in between.
+        member.node.propose(new AuthCommand.RoleAdd("r"), member.node.state().auth().root()).join();
+        member.node.propose(new AuthCommand.Enable(), member.node.state().auth().root()).join();
+        assertEquals(200, status("GET@x:2 /v2/keys/"));
+
+        member.node.propose(new AuthCommand.Disable(), member.node.state().auth().root()).join();
+        member.node.propose(new AuthCommand.Enable()).join();
+        assertV2AccountsGrantNothing();
+    }
+
+    @Test
+    void inactiveAccountsMustBeCreatedAgain() {
+        createV2Accounts("");
+        enableV3();
+        assertEquals(
+                409, status("PUT@root:r /v2/auth/users/x {\"user\":\"x\",\"grant\":[\"root\"]}"));
+        assertEquals(200, status("DELETE@root:r /v2/auth/users/x"));
+        String user = "{\"user\":\"x\",\"password\":\"3\",\"roles\":[\"all\"]}";
+        assertEquals(200, status("PUT@root:r /v2/auth/users/x " + user));
+        assertEquals(200, status("GET@x:3 /v2/members"));
+        assertEquals(401, status("GET@x:3 /v2/keys/"), "its role is still inactive");
+
+        assertEquals(200, status("DELETE@root:r /v2/auth/roles/all"));
+        String role = "{\"role\":\"all\",\"permissions\":{\"kv\":{\"read\":[\"/*\"]}}}";
+        assertEquals(201, status("PUT@root:r /v2/auth/roles/all " + role));
+        assertEquals(
+                200, status("PUT@root:r /v2/auth/users/x {\"user\":\"x\",\"password\":\"4\"}"));
+        assertEquals(200, status("GET@x:4 /v2/keys/"));
+    }
+
+    @Test
+    void guestOfV2AuthCannotChangeMembersOrAccounts() {
+        createV2Accounts("");
+        assertEquals(201, status("PUT /v2/keys/a value=1"));
+        assertEquals(200, status("GET /v2/members"));
+        assertEquals(401, status("DELETE /v2/members/1"));
+        assertEquals(401, status("DELETE /v2/auth/enable"));
+    }
+
+    @Test
+    void accountNamesHaveNoSlash() {
+        createV2Accounts("");
+        assertEquals(401, status("GET@/x:2 /v2/keys/"));
+        assertEquals(
+                400,
+                status("PUT@root:2 /v2/auth/users/a%2Fb {\"user\":\"a/b\",\"password\":\"2\"}"));
+    }
+
     @Test
     @Tag("VE-11")
     void aClientThatMayNotIsToldToLogIn() {

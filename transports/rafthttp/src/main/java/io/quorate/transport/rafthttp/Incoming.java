@@ -152,6 +152,12 @@ final class Incoming implements Runnable {
     }
 
     private boolean serve(String method, String path, Head request) throws IOException {
+        // After DNS rebinding a page can set a member's headers, but cannot omit these two.
+        if (!request.field("Origin").isEmpty() || !request.field("Accept-Language").isEmpty()) {
+            return answerLast(
+                    Head.answer(HTTP_BAD_REQUEST),
+                    "peer URLs do not serve browsers; use a client URL");
+        }
         boolean posted = path.equals(Pipeline.MESSAGE_PATH) || path.equals(SnapshotPost.PATH);
         String allowed = posted ? "POST" : "GET";
         if (!method.equals(allowed)) {

@@ -157,6 +157,13 @@ final class ProtocolTest {
     }
 
     @Test
+    void requestsWithBrowserHeadersAreRejected() throws Exception {
+        for (String header : List.of("Origin: null\r\n", "Accept-Language: en\r\n")) {
+            assertEquals(400, ask("GET /raft/probing", header, "").head().status());
+        }
+    }
+
+    @Test
     @Tag("PE-06")
     void aSnapshotIsTakenOnlyWithItsLastChunk() throws Exception {
         String fields = from("b2") + "Transfer-Encoding: chunked\r\n";
