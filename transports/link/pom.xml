@@ -31,5 +31,9 @@
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-api-text</artifactId>
+    </dependency>
   </dependencies>
 </project>

@@ -3,6 +3,7 @@
  * of bytes.
  */
 module io.quorate.transport.link {
+    requires transitive io.quorate.api.text;
     requires transitive io.quorate.spi.transport;
     requires io.quorate.api.tls;
 

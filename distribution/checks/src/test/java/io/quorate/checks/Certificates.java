@@ -2,12 +2,14 @@ package io.quorate.checks;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 
 import javax.net.ssl.SSLContext;
@@ -75,28 +77,34 @@ final class Certificates {
         issue(name, subject, purposes, usages, "ip:127.0.0.1,dns:localhost");
     }
 
+    /** Issues a certificate for DNS names that keytool's own syntax rejects. */
+    void issueForNames(String name, String... hosts) throws Exception {
+        StringBuilder names = new StringBuilder();
+        for (String host : hosts) {
+            String hex = HexFormat.of().formatHex(host.getBytes(StandardCharsets.US_ASCII));
+            names.append("82%02x%s".formatted(host.length(), hex));
+        }
+        sign(name, "CN=" + name, "-ext", "2.5.29.17=30%02x%s".formatted(names.length() / 2, names));
+    }
+
+    /** Issues a certificate for localhost that expired yesterday. */
+    void issueExpired(String name) throws Exception {
+        sign(name, "CN=" + name, "-startdate", "-3d", "-ext", "san=ip:127.0.0.1,dns:localhost");
+    }
+
     private void issue(String name, String subject, String purposes, String usages, String hosts)
             throws Exception {
+        sign(name, subject, "-ext", "ku=" + usages, "-ext", "eku=" + purposes, "-ext", "san=" + hosts);
+    }
+
+    private void sign(String name, String subject, String... options) throws Exception {
         generate(name, subject);
         Path request = folder.resolve(name + ".csr");
         Files.write(request, keytool("-certreq", "-alias", name));
-        Files.write(
-                Path.of(certificate(name)),
-                keytool(
-                        "-gencert",
-                        "-rfc",
-                        "-alias",
-                        "ca",
-                        "-infile",
-                        request.toString(),
-                        "-validity",
-                        "2",
-                        "-ext",
-                        "ku=" + usages,
-                        "-ext",
-                        "eku=" + purposes,
-                        "-ext",
-                        "san=" + hosts));
+        List<String> words = new ArrayList<>(List.of("-gencert", "-rfc", "-alias", "ca"));
+        words.addAll(List.of("-infile", request.toString(), "-validity", "2"));
+        words.addAll(List.of(options));
+        Files.write(Path.of(certificate(name)), keytool(words.toArray(String[]::new)));
         KeyStore keys = KeyStore.getInstance("PKCS12");
         try (InputStream in = Files.newInputStream(store)) {
             keys.load(in, PASSWORD.toCharArray());

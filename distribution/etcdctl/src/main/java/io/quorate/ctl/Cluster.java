@@ -1,6 +1,7 @@
 package io.quorate.ctl;
 
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.BidiStream;
 import io.quorate.api.client.Client;
@@ -24,6 +25,7 @@ final class Cluster implements AutoCloseable {
     private final Client client;
     private final Terminal terminal;
     private final String logger;
+    private final ConnectionHints hints;
 
     /**
      * Connects with the first call.
@@ -35,6 +37,8 @@ final class Cluster implements AutoCloseable {
         this.client = Client.connect(config);
         this.terminal = terminal;
         this.logger = logger;
+        this.hints = new ConnectionHints(terminal);
+        client.onConnectionFailure(hints::report);
     }
 
     /** The library's client, for its watches. */
@@ -86,8 +90,15 @@ final class Cluster implements AutoCloseable {
                         .with("target", target())
                         .with("method", "/" + method.getFullMethodName())
                         .with("attempt", 0)
-                        .with("error", CallFailure.wireText(e.getStatus()))
+                        .with("error", error(e.getStatus()))
                         .toString());
+    }
+
+    /** As in etcd, a request that timed out while connecting is logged with the cause. */
+    private static String error(Status status) {
+        Optional<String> cause = ConnectionHints.causeOf(status.getCause());
+        boolean late = status.getCode() == Status.Code.DEADLINE_EXCEEDED && cause.isPresent();
+        return CallFailure.wireText(status) + (late ? ": " + cause.get() : "");
     }
 
     private String target() {
@@ -127,6 +138,7 @@ final class Cluster implements AutoCloseable {
 
     @Override
     public void close() {
+        hints.close();
         client.close();
     }
 }

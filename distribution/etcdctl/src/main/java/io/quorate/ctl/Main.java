@@ -1,6 +1,7 @@
 package io.quorate.ctl;
 
 import io.quorate.api.text.Bytes;
+import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.Program;
 import io.quorate.cli.Terminal;
 import io.quorate.ctl.v2.EtcdctlV2;
@@ -18,6 +19,7 @@ public final class Main {
 
     /** Runs one command and ends the process with its exit code. */
     public static void main(String[] args) {
+        NetworkDefaults.apply();
         Terminal terminal = Terminal.ofProcess();
         Map<String, String> environment = environment();
         List<String> words = Program.words(args);

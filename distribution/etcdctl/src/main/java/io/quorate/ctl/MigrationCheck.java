@@ -11,11 +11,10 @@ import io.quorate.api.proto.MemberListRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.api.text.Bytes;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.cli.Command;
 import io.quorate.cli.Exit;
 
-import java.net.URI;
-import java.net.URISyntaxException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -106,15 +105,13 @@ final class MigrationCheck {
         return Optional.empty();
     }
 
-    /** Etcd takes sockets and names with an underscore too; {@code rafthttp} does not. */
+    /** Rejects the peer URLs that etcd accepts and {@code rafthttp} cannot dial. */
     static Optional<String> ofPeerUrl(String url) {
-        try {
-            if (url.startsWith("http") && new URI(url).getHost() != null) return Optional.empty();
-        } catch (URISyntaxException e) {
-            // It is told like one without a host.
+        if (MemberUrl.tryParse(url).filter(parsed -> !parsed.local()).isPresent()) {
+            return Optional.empty();
         }
         return Optional.of(
-                "Quorate cannot reach the peer URL %s; give it an IP address or a host name without an underscore, by etcdctl member update and in that member's flags"
+                "Quorate cannot reach the peer URL %s; change it to http://HOST:PORT or https://HOST:PORT, by etcdctl member update and in that member's flags"
                         .formatted(url));
     }
 

@@ -36,7 +36,7 @@ final class MigrationCheckTest {
     void peerUrlThatOnlyEtcdReachesIsAnObstacle() {
         assertTrue(MigrationCheck.ofPeerUrl("https://etcd-1.example:2380").isEmpty());
         assertTrue(MigrationCheck.ofPeerUrl("http://[::1]:2380").isEmpty());
-        assertTrue(MigrationCheck.ofPeerUrl("http://etcd_1:2380").isPresent());
+        assertTrue(MigrationCheck.ofPeerUrl("http://etcd_1:2380").isEmpty());
         assertTrue(MigrationCheck.ofPeerUrl("unix://etcd:2380").isPresent());
     }
 

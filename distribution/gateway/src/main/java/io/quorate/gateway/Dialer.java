@@ -1,5 +1,6 @@
 package io.quorate.gateway;
 
+import io.quorate.api.text.HostLookup;
 import jdk.net.ExtendedSocketOptions;
 
 import java.io.IOException;
@@ -25,7 +26,7 @@ final class Dialer {
      */
     static SocketChannel dial(Remote remote) throws IOException {
         IOException failure = new UnknownHostException(remote.host());
-        for (InetAddress address : InetAddress.getAllByName(remote.host())) {
+        for (InetAddress address : HostLookup.addresses(remote.host())) {
             SocketChannel channel = SocketChannel.open();
             try {
                 channel.socket().connect(remote.at(address), (int) PATIENCE.toMillis());

@@ -1,5 +1,6 @@
 package io.quorate.gateway;
 
+import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.Command;
 import io.quorate.cli.Program;
 import io.quorate.cli.Terminal;
@@ -13,6 +14,7 @@ public final class Main {
 
     /** Runs until the process is ended, or ends it with an exit code. */
     public static void main(String[] arguments) {
+        NetworkDefaults.apply();
         int code = program(Terminal.ofProcess(), System.getenv()).run(Program.words(arguments));
         Runtime.getRuntime().halt(code);
     }

@@ -1,5 +1,9 @@
 package io.quorate.gateway;
 
+import io.quorate.api.text.BadValue;
+import io.quorate.api.text.GoUrl;
+import io.quorate.api.text.MemberUrl;
+
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
@@ -20,23 +24,18 @@ record Remote(int priority, int weight, String host, int port) {
      * @throws IllegalArgumentException for anything else
      */
     static Remote parse(String endpoint) {
-        int scheme = endpoint.indexOf("://");
-        String rest = scheme < 0 ? endpoint : endpoint.substring(scheme + 3);
-        int slash = rest.indexOf('/');
-        if (scheme >= 0 && slash >= 0) rest = rest.substring(0, slash);
-        int colon = rest.lastIndexOf(':');
-        String host = colon < 0 ? "" : rest.substring(0, colon);
-        String port = rest.substring(colon + 1);
-        boolean bracketed = host.startsWith("[") && host.endsWith("]");
-        boolean whole = colon >= 0 && (bracketed || host.indexOf(':') < 0);
-        if (!whole || !port.matches("\\d{1,5}") || Integer.parseInt(port) > PORT_MAX) {
-            throw new IllegalArgumentException("error parsing endpoint \"" + endpoint + "\"");
+        try {
+            GoUrl url = GoUrl.parseEndpoint(endpoint);
+            boolean whole =
+                    (url.path().isEmpty() || !url.scheme().isEmpty())
+                            && url.splitsIntoHostAndPort();
+            if (whole && url.port().matches("\\d{1,5}") && Integer.parseInt(url.port()) <= PORT_MAX) {
+                return new Remote(0, 0, url.host(), Integer.parseInt(url.port()));
+            }
+        } catch (BadValue e) {
+            // Reported below with etcd's message.
         }
-        return new Remote(
-                0,
-                0,
-                bracketed ? host.substring(1, host.length() - 1) : host,
-                Integer.parseInt(port));
+        throw new IllegalArgumentException("error parsing endpoint \"" + endpoint + "\"");
     }
 
     InetSocketAddress at(InetAddress address) {
@@ -46,6 +45,6 @@ record Remote(int priority, int weight, String host, int port) {
     /** {@code host:port}, as Go prints it. */
     @Override
     public String toString() {
-        return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+        return MemberUrl.hostPort(host, port);
     }
 }

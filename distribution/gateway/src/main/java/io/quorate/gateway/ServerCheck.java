@@ -1,6 +1,7 @@
 package io.quorate.gateway;
 
 import io.quorate.api.tls.ClientContext;
+import io.quorate.api.tls.ServerNames;
 import io.quorate.cli.Exit;
 
 import java.io.IOException;
@@ -8,10 +9,8 @@ import java.net.Socket;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.util.List;
 import java.util.Optional;
 
-import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
@@ -57,7 +56,7 @@ interface ServerCheck {
                                         .createSocket(plain, remote.host(), remote.port(), true)) {
             SSLParameters parameters = secured.getSSLParameters();
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
-            parameters.setServerNames(List.of(new SNIHostName(domain)));
+            parameters.setServerNames(ServerNames.of(domain));
             secured.setSSLParameters(parameters);
             secured.startHandshake();
         } catch (SSLException e) {

@@ -3,6 +3,7 @@ package io.quorate.gateway;
 import io.quorate.api.dns.DnsException;
 import io.quorate.api.dns.Resolver;
 import io.quorate.api.dns.Service;
+import io.quorate.api.text.HostLookup;
 import io.quorate.cli.Command;
 import io.quorate.cli.Exit;
 import io.quorate.cli.Flag;
@@ -17,7 +18,6 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -178,7 +178,7 @@ final class StartCommand {
 
     private static List<InetAddress> addresses(String failure, String host) {
         try {
-            return Arrays.asList(InetAddress.getAllByName(host));
+            return HostLookup.addresses(host);
         } catch (UnknownHostException e) {
             throw failure(failure + host);
         }

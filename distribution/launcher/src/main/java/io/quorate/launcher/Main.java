@@ -1,5 +1,6 @@
 package io.quorate.launcher;
 
+import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.engine.server.EtcdServer;
 
 import java.nio.file.Path;
@@ -12,6 +13,7 @@ public final class Main {
 
     /** Ends the process with etcd's exit codes (EX-01, EX-14). */
     public static void main(String[] arguments) {
+        NetworkDefaults.apply();
         JulConfig.install();
         // Flags are read and storage opens meanwhile; other commands have a word before the flags.
         if (arguments.length == 0 || arguments[0].startsWith("-")) EtcdServer.preload();

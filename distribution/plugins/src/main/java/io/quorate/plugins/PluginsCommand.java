@@ -3,6 +3,7 @@ package io.quorate.plugins;
 import io.quorate.api.listener.ConfigException;
 import io.quorate.api.text.Bytes;
 import io.quorate.api.text.Redaction;
+import io.quorate.api.tls.ClientContext;
 import io.quorate.cli.Action;
 import io.quorate.cli.Command;
 import io.quorate.cli.Exit;
@@ -18,9 +19,12 @@ import io.quorate.engine.server.PluginRegistry.Listed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+
+import javax.net.ssl.SSLContext;
 
 /** {@code etcd plugins}. */
 public final class PluginsCommand {
@@ -118,6 +122,18 @@ public final class PluginsCommand {
         };
     }
 
+    /** Makes downloads, also those of Maven's resolver, trust the roots of the operating system. */
+    private static void trustSystemRoots() throws IOException {
+        // Only the JDK's own default context presents the client certificate of this property.
+        if (System.getProperty("javax.net.ssl.keyStore") != null) return;
+        try {
+            SSLContext.setDefault(
+                    ClientContext.of(Optional.empty(), Optional.empty(), Optional.empty(), false));
+        } catch (GeneralSecurityException e) {
+            throw new IOException("cannot set up TLS: " + e.getMessage(), e);
+        }
+    }
+
     private Path directory(Invocation call) {
         String given = call.flags().text("plugins-dir");
         if (!given.isEmpty()) return Path.of(Bytes.toText(given));
@@ -152,6 +168,7 @@ public final class PluginsCommand {
 
     private void install(Invocation call) throws IOException {
         String source = only(call);
+        trustSystemRoots();
         Source from =
                 new Source(
                         source,

@@ -25,6 +25,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * A client of an etcd-compatible cluster: the one object to make, to share between threads and to
@@ -55,6 +56,7 @@ public final class Client implements AutoCloseable {
     private final LeaseKeeper keeper;
     private volatile Optional<String> token = Optional.empty();
     private volatile List<String> endpoints;
+    private volatile Consumer<ConnectionException> failureListener = failure -> {};
 
     private Client(ClientConfig config) {
         this.config = config;
@@ -103,6 +105,15 @@ public final class Client implements AutoCloseable {
     /** Where calls go now: those of the configuration, or others that were found since. */
     public List<String> endpoints() {
         return endpoints;
+    }
+
+    /**
+     * Sets the listener that receives the failure of each endpoint whenever none can be reached.
+     * Requests without a deadline may retry for a long time before they report one. The listener
+     * runs in a thread of the client, once per retry, and must not throw.
+     */
+    public void onConnectionFailure(Consumer<ConnectionException> listener) {
+        failureListener = listener;
     }
 
     // ---- the parts of the API
@@ -293,6 +304,7 @@ public final class Client implements AutoCloseable {
                                     result.completeExceptionally(
                                             Status.DEADLINE_EXCEEDED
                                                     .withDescription("context deadline exceeded")
+                                                    .withCause(lastFailureOrNull())
                                                     .asRuntimeException()),
                             deadline.timeRemaining(TimeUnit.NANOSECONDS),
                             TimeUnit.NANOSECONDS);
@@ -310,6 +322,7 @@ public final class Client implements AutoCloseable {
                     } else if (attempts > 1 && !result.isDone()) {
                         connectLater(attempts - 1, result);
                     } else {
+                        connections.failures().forEach(failureListener);
                         result.completeExceptionally(
                                 Status.UNAVAILABLE
                                         .withDescription("connection error: " + text(failure))
@@ -317,6 +330,11 @@ public final class Client implements AutoCloseable {
                                         .asRuntimeException());
                     }
                 });
+    }
+
+    private ConnectionException lastFailureOrNull() {
+        List<ConnectionException> failures = connections.failures();
+        return failures.isEmpty() ? null : failures.getLast();
     }
 
     private static String text(Throwable failure) {

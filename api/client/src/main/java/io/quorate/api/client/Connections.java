@@ -7,6 +7,7 @@ import io.quorate.api.grpc.GrpcClientConnection;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -33,6 +34,9 @@ final class Connections implements AutoCloseable {
         long retryNanos;
 
         boolean failed;
+
+        /** Of the latest connection attempt; null if that succeeded or there was none. */
+        ConnectionException failure;
 
         void fail() {
             failed = true;
@@ -139,6 +143,7 @@ final class Connections implements AutoCloseable {
                 slot.connection = connection;
                 slot.connecting = null;
                 slot.failed = false;
+                slot.failure = null;
                 late = closed || !slots.contains(slot);
             }
             result.complete(connection);
@@ -146,18 +151,22 @@ final class Connections implements AutoCloseable {
                 connection.shutdown();
             }
         } catch (IOException | RuntimeException e) {
+            ConnectionException failure =
+                    e instanceof ConnectionException explained
+                            ? explained
+                            : ConnectionFailures.ofDial(slot.endpoint, e);
             synchronized (this) {
                 slot.connecting = null;
+                slot.failure = failure;
                 slot.fail();
             }
-            result.completeExceptionally(
-                    new IOException(
-                            "connection to "
-                                    + slot.endpoint.printed()
-                                    + " failed: "
-                                    + e.getMessage(),
-                            e));
+            result.completeExceptionally(failure);
         }
+    }
+
+    /** Returns the failure of each endpoint whose latest connection attempt failed. */
+    synchronized List<ConnectionException> failures() {
+        return slots.stream().map(slot -> slot.failure).filter(Objects::nonNull).toList();
     }
 
     /** A call on this connection found its member unavailable: prefer others for now. */

@@ -1,8 +1,13 @@
 package io.quorate.api.client;
 
+import io.quorate.api.text.BadValue;
+import io.quorate.api.text.GoUrl;
+import io.quorate.api.text.HostLookup;
+import io.quorate.api.text.IpLiteral;
+import io.quorate.api.text.MemberUrl;
+
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -30,40 +35,29 @@ record Endpoint(String host, int port, boolean tls, Optional<Path> file) {
         String rest = text.strip();
         if (rest.startsWith("unix:")) return file(text, rest.substring(5), tlsConfigured);
         if (rest.startsWith("unixs:")) return file(text, rest.substring(6), true);
-        boolean tls = tlsConfigured;
-        int scheme = rest.indexOf("://");
-        if (scheme >= 0) {
-            tls =
-                    switch (rest.substring(0, scheme).toLowerCase(Locale.ROOT)) {
-                        case "http" -> false;
-                        case "https" -> true;
-                        default ->
-                                throw new IllegalArgumentException(
-                                        "endpoint \""
-                                                + text
-                                                + "\": use http://, https://, unix:// or"
-                                                + " unixs://");
-                    };
-            rest = rest.substring(scheme + 3);
+        GoUrl url;
+        try {
+            url = GoUrl.parseEndpoint(rest);
+        } catch (BadValue e) {
+            throw new IllegalArgumentException("endpoint \"" + text + "\": " + e.getMessage(), e);
         }
-        int slash = rest.indexOf('/');
-        if (slash >= 0) {
-            rest = rest.substring(0, slash);
-        }
-        int colon = rest.lastIndexOf(':');
-        boolean hasPort = colon >= 0 && colon > rest.lastIndexOf(']');
-        String host = hasPort ? rest.substring(0, colon) : rest;
+        boolean tls =
+                switch (url.scheme()) {
+                    case "" -> tlsConfigured;
+                    case "http" -> false;
+                    case "https" -> true;
+                    default ->
+                            throw new IllegalArgumentException(
+                                    "endpoint \""
+                                            + text
+                                            + "\": use http://, https://, unix:// or unixs://");
+                };
         int port = tls ? DEFAULT_TLS_PORT : DEFAULT_PORT;
-        if (hasPort) {
-            port = port(text, rest.substring(colon + 1));
-        }
-        if (host.startsWith("[") && host.endsWith("]")) {
-            host = host.substring(1, host.length() - 1);
-        }
-        if (host.isEmpty()) {
+        if (!url.port().isEmpty() || url.hostPort().endsWith(":")) port = port(text, url.port());
+        if (url.host().isEmpty()) {
             throw new IllegalArgumentException("endpoint \"" + text + "\" has no host");
         }
-        return new Endpoint(host, port, tls, Optional.empty());
+        return new Endpoint(url.host(), port, tls, Optional.empty());
     }
 
     private static Endpoint file(String text, String rest, boolean tls) {
@@ -96,13 +90,18 @@ record Endpoint(String host, int port, boolean tls, Optional<Path> file) {
 
     /** The path of a socket in the file system, else host and port; for people. */
     String printed() {
-        return file.isPresent() ? file.get().toString() : authority();
+        return file.isPresent() ? file.get().toString() : MemberUrl.hostPort(host, port);
     }
 
     /** Host and port as HTTP writes them. */
     String authority() {
         // A file's name may have any character, and no server looks at it.
         if (file.isPresent()) return "localhost";
-        return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+        return MemberUrl.hostPort(serverName(), port);
+    }
+
+    /** Returns the name that the server's certificate must match. */
+    String serverName() {
+        return file.isPresent() ? host : IpLiteral.withoutZone(HostLookup.toAscii(host));
     }
 }

@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.quorate.api.grpc.ByteSink;
 import io.quorate.api.grpc.ClientSettings;
 import io.quorate.api.grpc.GrpcClientConnection;
+import io.quorate.api.text.HostLookup;
 import io.quorate.api.tls.ChannelSocket;
 
 import java.io.IOException;
@@ -14,7 +15,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.StandardSocketOptions;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -96,7 +96,8 @@ final class SocketConnection implements ByteSink {
                             @Override
                             public void closed(Status reason) {
                                 spoken.completeExceptionally(
-                                        new IOException(reason.getDescription()));
+                                        ConnectionFailures.ofPreface(
+                                                endpoint, tls, reason.getDescription()));
                             }
                         });
         readers.newThread(() -> socket.read(connection)).start();
@@ -108,26 +109,26 @@ final class SocketConnection implements ByteSink {
     private static void await(
             CompletableFuture<Void> spoken, Duration timeout, GrpcClientConnection connection)
             throws IOException {
-        String failure;
+        IOException failure;
         try {
             spoken.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
             return;
         } catch (TimeoutException e) {
-            failure = "no HTTP/2 SETTINGS within " + timeout.toMillis() + " ms";
+            failure = new IOException("no HTTP/2 SETTINGS within " + timeout.toMillis() + " ms");
         } catch (ExecutionException e) {
-            failure = e.getCause().getMessage();
+            failure = (IOException) e.getCause();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            failure = "interrupted";
+            failure = new IOException("interrupted");
         }
-        connection.disconnected(failure);
-        throw new IOException(failure);
+        connection.disconnected(failure.getMessage());
+        throw failure;
     }
 
     private static Socket connect(Endpoint endpoint, Duration timeout) throws IOException {
         int millis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
         IOException first = null;
-        for (InetAddress address : addresses(endpoint.host())) {
+        for (InetAddress address : HostLookup.addresses(endpoint.host())) {
             Socket socket = new Socket();
             try {
                 socket.setTcpNoDelay(true);
@@ -144,16 +145,6 @@ final class SocketConnection implements ByteSink {
             }
         }
         throw first;
-    }
-
-    /** A name from DNS ends with a dot, those in the file of hosts do not. */
-    private static InetAddress[] addresses(String host) throws UnknownHostException {
-        try {
-            return InetAddress.getAllByName(host);
-        } catch (UnknownHostException e) {
-            if (!host.endsWith(".")) throw e;
-            return InetAddress.getAllByName(host.substring(0, host.length() - 1));
-        }
     }
 
     private void read(GrpcClientConnection connection) {

@@ -1,16 +1,15 @@
 package io.quorate.api.client;
 
+import io.quorate.api.client.ConnectionException.Reason;
 import io.quorate.api.tls.ClientContext;
+import io.quorate.api.tls.ServerNames;
 
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
-import java.util.List;
 import java.util.Optional;
 
-import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
@@ -21,16 +20,19 @@ final class TlsSockets {
     /**
      * Shakes hands, by the calling thread, under the socket's read timeout.
      *
-     * @throws IOException also when the files cannot be used, naming the file
+     * @throws ConnectionException also when the files cannot be used, naming the file
      */
-    static SSLSocket wrap(Socket socket, Endpoint endpoint, Optional<Tls> tls) throws IOException {
+    static SSLSocket wrap(Socket socket, Endpoint endpoint, Optional<Tls> tls)
+            throws IOException {
         SSLContext context;
         try {
             context = context(tls);
-        } catch (GeneralSecurityException e) {
-            throw new IOException("TLS settings: " + e.getMessage(), e);
+        } catch (IOException | GeneralSecurityException e) {
+            throw new ConnectionException(
+                    endpoint, Reason.INVALID_TLS_FILES, "TLS settings: " + e.getMessage(), e);
         }
-        String name = tls.flatMap(Tls::serverName).orElse(withoutDot(endpoint.host()));
+        Optional<String> configured = tls.flatMap(Tls::serverName);
+        String name = withoutDot(configured.orElse(endpoint.serverName()));
         SSLSocket secure =
                 (SSLSocket)
                         context.getSocketFactory()
@@ -40,14 +42,20 @@ final class TlsSockets {
         if (tls.isEmpty() || !tls.get().insecureSkipVerify()) {
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
         }
-        if (!isAddress(name)) {
-            parameters.setServerNames(List.of(new SNIHostName(name)));
+        if (configured.isPresent() || endpoint.file().isEmpty()) {
+            parameters.setServerNames(ServerNames.of(name));
         }
         secure.setSSLParameters(parameters);
-        secure.startHandshake();
+        try {
+            secure.startHandshake();
+        } catch (IOException e) {
+            boolean negotiated = "h2".equals(secure.getApplicationProtocol());
+            throw ConnectionFailures.ofHandshake(endpoint, tls, negotiated, e);
+        }
         if (!"h2".equals(secure.getApplicationProtocol())) {
             secure.close();
-            throw new SSLException(endpoint.printed() + " does not speak HTTP/2 (no ALPN h2)");
+            throw new ConnectionException(
+                    endpoint, Reason.HANDSHAKE_FAILED, "the server does not speak HTTP/2 (no ALPN h2)", null);
         }
         return secure;
     }
@@ -55,10 +63,6 @@ final class TlsSockets {
     /** Names from DNS end with one; those in certificates and in SNI do not. */
     private static String withoutDot(String name) {
         return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
-    }
-
-    private static boolean isAddress(String name) {
-        return name.indexOf(':') >= 0 || name.matches("[0-9.]+");
     }
 
     static SSLContext context(Optional<Tls> settings) throws IOException, GeneralSecurityException {

@@ -321,6 +321,10 @@ final class ClientTest {
         assertEquals(port("h", 80, false), Endpoint.parse("HTTP://h", true));
         assertEquals(List.of("a:1", "b:2"), ClientConfig.of("a:1", "b:2", "").endpoints());
         assertEquals(port("::1", 2379, false), Endpoint.parse("http://[::1]:2379/", true));
+        assertEquals(port("a_1", 1, true), Endpoint.parse("https://a_1:1", false));
+        assertEquals(port("fe80::1%e", 1, false), Endpoint.parse("http://[fe80::1%25e]:1", false));
+        assertEquals(port("fe80::1%e", 1, false), Endpoint.parse("[fe80::1%e]:1", false));
+        assertEquals("[fe80::1]:1", port("fe80::1%e", 1, false).authority());
         assertEquals("[::1]:2379", port("::1", 2379, false).authority());
         assertEquals(file("s", false, "/run/s"), Endpoint.parse("unix:///run/s", false));
         assertEquals(file("s", true, "/run/s"), Endpoint.parse("unix:///run/s", true));

@@ -26,6 +26,10 @@ import java.time.Duration;
  */
 final class HttpConnection implements ServerConnection {
     private static final int HEAD_BYTES_MAX = 64 << 10;
+
+    /** The first byte of a ClientHello (RFC 8446, section 5.1). */
+    private static final byte TLS_HANDSHAKE = 22;
+
     private static final HeaderFields LAST_WORDS =
             HeaderFields.of("Content-Type", "text/plain; charset=utf-8", "Connection", "close");
 
@@ -118,6 +122,10 @@ final class HttpConnection implements ServerConnection {
         boolean begun = false;
         while (true) {
             skipLineEnds();
+            if (input.available() > 0 && input.bytes()[input.from()] == TLS_HANDSHAKE) {
+                // A TLS client never completes a head, and would wait until its timeout.
+                throw new BadRequest(400);
+            }
             int end = HttpHead.end(input.bytes(), input.from() + seen, input.to());
             if (end > 0) {
                 if (begun) {

@@ -58,9 +58,21 @@ public record GoUrl(
         }
     }
 
-    /** Whether the host is followed by a colon, as {@code net.SplitHostPort} requires. */
-    boolean splitsIntoHostAndPort() {
-        return hostPort.endsWith(":" + port) && host.indexOf(']') < 0;
+    /**
+     * Parses a URL, or an address without a scheme such as {@code host:2379} or {@code
+     * [fe80::1%eth0]:2379}, in which nothing is percent-encoded.
+     *
+     * @throws BadValue as {@link #parse} does
+     */
+    public static GoUrl parseEndpoint(String text) {
+        return parse(text.contains("://") ? text : "//" + text.replace("%", ESCAPED_PERCENT));
+    }
+
+    /** Whether Go's {@code net.SplitHostPort} accepts {@link #hostPort()}. */
+    public boolean splitsIntoHostAndPort() {
+        return hostPort.endsWith(":" + port)
+                && host.indexOf(']') < 0
+                && (hostPort.startsWith("[") || host.indexOf(':') < 0);
     }
 
     @Override

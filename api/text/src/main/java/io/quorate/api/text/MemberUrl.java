@@ -1,6 +1,5 @@
 package io.quorate.api.text;
 
-import java.net.IDN;
 import java.net.InetSocketAddress;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -179,13 +178,7 @@ public final class MemberUrl {
 
     /** Returns the name to resolve: the host, in Punycode if it is an internationalized name. */
     public String asciiHost() {
-        if (host.chars().allMatch(c -> c < 0x80) || host.indexOf(':') >= 0) return host;
-        try {
-            return IDN.toASCII(host, IDN.ALLOW_UNASSIGNED);
-        } catch (IllegalArgumentException e) {
-            // No such name can exist, so the lookup fails.
-            return GoUrl.encodeHost(host);
-        }
+        return HostLookup.toAscii(host);
     }
 
     @Override

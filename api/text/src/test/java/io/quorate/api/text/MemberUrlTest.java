@@ -51,6 +51,24 @@ class MemberUrlTest {
         assertEquals(message.strip(), refused.strip());
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "HTTP://Stack_1.:2380, http://Stack_1.:2380, Stack_1., Stack_1.:2380",
+        "https://[fe80::1%25eth0]:1, https://[fe80::1%25eth0]:1, fe80::1, [fe80::1]:1",
+        "http://u:p@a:1, http://u:p@a:1, a, a:1",
+        "http://bücher:1, http://b%C3%BCcher:1, xn--bcher-kva, xn--bcher-kva:1",
+        "unixs://localhost:2380, unixs://localhost:2380, localhost, localhost",
+        "unixs:///run/a b, unixs:///run/a%20b, a b, localhost",
+    })
+    void textServerNameAndAuthorityAreDerivedAsInGo(
+            String written, String text, String serverName, String authority) {
+        MemberUrl url = MemberUrl.parse(written);
+        assertEquals(
+                List.of(text, serverName, authority),
+                List.of(url.text(), url.serverName(), url.authority()));
+        assertEquals(url, MemberUrl.parse(text));
+    }
+
     @Test
     void listsAreSortedAndWithoutDoubles() {
         assertEquals(

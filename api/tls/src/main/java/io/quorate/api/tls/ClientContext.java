@@ -17,7 +17,7 @@ public final class ClientContext {
      * Reads the files as they are now. Servers are judged as Go would; their host is looked at
      * where the connection asks for that ({@code HTTPS} as its algorithm).
      *
-     * @param trustedCa whose signatures count; without it those that the JVM trusts
+     * @param trustedCa whose signatures count; without it the system roots, as Go finds them
      * @param certificate to show to servers that ask for one
      * @param key of the certificate
      * @param trustsAnybody takes any server; for tests

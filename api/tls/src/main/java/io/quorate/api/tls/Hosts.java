@@ -1,11 +1,13 @@
 package io.quorate.api.tls;
 
+import io.quorate.api.text.HostLookup;
+import io.quorate.api.text.IpLiteral;
+
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -16,7 +18,6 @@ import java.util.stream.Collectors;
 final class Hosts {
     private static final int DNS_NAME = 2;
     private static final int IP_ADDRESS = 7;
-    private static final String ALTERNATIVE_NAMES = "2.5.29.17";
 
     private static final String LABELS = "[a-z0-9_][a-z0-9_-]*(\\.[a-z0-9_][a-z0-9_-]*)*";
     private static final Pattern HOST = Pattern.compile(LABELS);
@@ -26,7 +27,14 @@ final class Hosts {
 
     /** Whether a text is an IP address rather than a name. */
     static boolean isAddress(String host) {
-        return host.indexOf(':') >= 0 || host.matches("\\d{1,3}(\\.\\d{1,3}){3}");
+        return address(host).isPresent();
+    }
+
+    /** Parses an IP address, ignoring brackets and a zone. */
+    static Optional<InetAddress> address(String host) {
+        boolean bracketed = host.startsWith("[") && host.endsWith("]");
+        String bare = bracketed ? host.substring(1, host.length() - 1) : host;
+        return IpLiteral.parse(IpLiteral.withoutZone(bare));
     }
 
     static List<String> dnsNames(X509Certificate certificate) {
@@ -40,13 +48,11 @@ final class Hosts {
     private static List<String> names(X509Certificate certificate, int kind) {
         List<String> found = new ArrayList<>();
         try {
-            Collection<List<?>> all = certificate.getSubjectAlternativeNames();
-            if (all == null) return found;
-            for (List<?> name : all) {
-                if (name.getFirst().equals(kind)) found.add((String) name.get(1));
+            for (AlternativeNames.Name name : AlternativeNames.of(certificate)) {
+                if (name.kind() == kind) found.add(name.value());
             }
         } catch (CertificateParsingException e) {
-            // Then it stands for nobody.
+            // Verifier rejects such a certificate.
         }
         return found;
     }
@@ -60,11 +66,8 @@ final class Hosts {
     }
 
     private static boolean same(String a, String b) {
-        try {
-            return InetAddress.getByName(a).equals(InetAddress.getByName(b));
-        } catch (UnknownHostException e) {
-            return false;
-        }
+        Optional<InetAddress> first = address(a);
+        return first.isPresent() && first.equals(address(b));
     }
 
     /**
@@ -105,7 +108,7 @@ final class Hosts {
         }
         String host = hosts.getLast();
         String commonName = CommonName.of(certificate).orElse("");
-        if (certificate.getExtensionValue(ALTERNATIVE_NAMES) == null && matches(commonName, host)) {
+        if (certificate.getExtensionValue(AlternativeNames.EXTENSION) == null && matches(commonName, host)) {
             return Optional.of(
                     "x509: certificate relies on legacy Common Name field, use SANs instead");
         }
@@ -153,9 +156,10 @@ final class Hosts {
             if (wildcard ? reverse.endsWith(name.substring(1)) : reverse.equals(name)) return true;
         }
         for (String name : names) {
-            if (name.startsWith("*.")) continue;
+            // The JDK would resolve an empty name to the loopback address.
+            if (name.isEmpty() || name.startsWith("*.")) continue;
             try {
-                if (List.of(InetAddress.getAllByName(name)).contains(remote)) return true;
+                if (HostLookup.addresses(name).contains(remote)) return true;
             } catch (UnknownHostException e) {
                 // Another name may lead there.
             }

@@ -13,16 +13,12 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 
-import javax.net.ssl.SNIHostName;
-import javax.net.ssl.SNIMatcher;
-import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSession;
-import javax.net.ssl.StandardConstants;
 
 /**
  * An engine that keeps to the rules of its {@link TlsContexts} whatever its user sets, logs the
@@ -43,8 +39,10 @@ final class ListenerEngine extends SSLEngine {
     private final TlsContexts contexts;
     private final String rejected;
     private final Duration patience;
-    private final AskedName asked = new AskedName();
     private volatile boolean established;
+    // From the ClientHello, for the log.
+    private volatile String serverName = "";
+    private volatile boolean helloConsumed;
     // Guarded by this.
     private boolean over;
     private Future<?> deadline;
@@ -69,7 +67,6 @@ final class ListenerEngine extends SSLEngine {
         if (ours.getCipherSuites() != null) parameters.setCipherSuites(ours.getCipherSuites());
         // Where nobody is asked, setting this would take back what "wanted" says; nobody wants.
         parameters.setNeedClientAuth(ours.getNeedClientAuth());
-        parameters.setSNIMatchers(List.of(asked));
         engine.setSSLParameters(parameters);
     }
 
@@ -77,7 +74,9 @@ final class ListenerEngine extends SSLEngine {
     public SSLEngineResult unwrap(ByteBuffer from, ByteBuffer[] to, int offset, int length)
             throws SSLException {
         try {
+            if (!helloConsumed) serverName = ServerNames.requestedIn(from);
             SSLEngineResult result = engine.unwrap(from, to, offset, length);
+            if (!helloConsumed && result.bytesConsumed() > 0) helloConsumed = true;
             // Key updates need no task; a new ClientHello does.
             if (established && result.getHandshakeStatus() == HandshakeStatus.NEED_TASK) {
                 engine.closeOutbound();
@@ -140,7 +139,7 @@ final class ListenerEngine extends SSLEngine {
     private void log(String error) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("remote-addr", getPeerHost() + ":" + getPeerPort());
-        fields.put("server-name", asked.name);
+        fields.put("server-name", serverName);
         fields.put("error", error);
         LOG.log(WARNING, rejected, fields);
     }
@@ -173,21 +172,6 @@ final class ListenerEngine extends SSLEngine {
                         1, Thread.ofPlatform().daemon().name("tls-deadlines").factory());
         timer.setRemoveOnCancelPolicy(true);
         return timer;
-    }
-
-    /** The name that a client asks for, which the session of a handshake that fails has lost. */
-    private static final class AskedName extends SNIMatcher {
-        private volatile String name = "";
-
-        AskedName() {
-            super(StandardConstants.SNI_HOST_NAME);
-        }
-
-        @Override
-        public boolean matches(SNIServerName asked) {
-            if (asked instanceof SNIHostName host) name = host.getAsciiName();
-            return true;
-        }
     }
 
     // ---- all else is the engine's

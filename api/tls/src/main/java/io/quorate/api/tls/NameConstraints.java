@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.stream.Stream;
@@ -62,12 +61,8 @@ record NameConstraints(List<NameTree> permitted, List<NameTree> excluded) {
     void check(List<X509Certificate> signed) throws CertificateException {
         if (permitted.isEmpty() && excluded.isEmpty()) return;
         for (X509Certificate certificate : signed) {
-            Collection<List<?>> names = certificate.getSubjectAlternativeNames();
-            if (names == null) continue;
-            for (List<?> name : names) {
-                int kind = (int) name.getFirst();
-                if (!NameTree.KINDS.containsKey(kind)) continue;
-                String objection = objection(kind, (String) name.get(1));
+            for (AlternativeNames.Name name : AlternativeNames.of(certificate)) {
+                String objection = objection(name.kind(), name.value());
                 if (!objection.isEmpty()) {
                     throw new BadCertificate(
                             "x509: a root or intermediate certificate is not authorized to sign"

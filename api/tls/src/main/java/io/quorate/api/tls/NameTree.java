@@ -1,5 +1,8 @@
 package io.quorate.api.tls;
 
+import io.quorate.api.text.BadValue;
+import io.quorate.api.text.GoUrl;
+
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -50,9 +53,9 @@ record NameTree(int kind, byte[] value) {
 
     private static String host(String url) {
         try {
-            String host = URI.create(url).getHost();
-            return host == null || Hosts.isAddress(host) ? "" : host;
-        } catch (IllegalArgumentException e) {
+            String host = GoUrl.parse(url).host();
+            return Hosts.isAddress(host) ? "" : host;
+        } catch (BadValue e) {
             return "";
         }
     }

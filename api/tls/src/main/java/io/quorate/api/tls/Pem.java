@@ -2,6 +2,7 @@ package io.quorate.api.tls;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -20,20 +21,31 @@ import java.security.interfaces.EdECPrivateKey;
 import java.security.interfaces.RSAPrivateCrtKey;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.RSAPrivateKeySpec;
 import java.security.spec.RSAPublicKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Certificates and keys out of PEM files (RFC 7468), in the forms that openssl and Go write. */
 public final class Pem {
-    private static final Pattern BLOCK =
-            Pattern.compile(
-                    "-----BEGIN ([A-Z0-9 ]+)-----\\s(.*?)-----END \\1-----", Pattern.DOTALL);
+    private static final String BEGIN = "-----BEGIN ";
+    private static final String END = "-----END ";
+    private static final String DASHES = "-----";
+
+    /** The byte order mark of UTF-8, read as ISO 8859-1. */
+    private static final String BOM = "\u00ef\u00bb\u00bf";
+
+    /** RFC 7468, section 5.1: the label of certificates, and its historical forms. */
+    private static final List<String> CERTIFICATE_LABELS =
+            List.of("CERTIFICATE", "X509 CERTIFICATE", "X.509 CERTIFICATE");
+
+    private static final int INTEGER = 2;
+    private static final int OCTET_STRING = 4;
+    private static final int SEQUENCE = 0x30;
 
     private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA");
 
@@ -49,7 +61,7 @@ public final class Pem {
 
     private Pem() {}
 
-    private record Block(String label, byte[] der) {}
+    private record Block(String label, boolean encrypted, byte[] der) {}
 
     /**
      * All certificates of a file.
@@ -67,25 +79,29 @@ public final class Pem {
     static List<X509Certificate> certificates(Path name, byte[] file)
             throws IOException, GeneralSecurityException {
         List<X509Certificate> found = new ArrayList<>();
-        for (Block block : blocks(file)) {
-            if (block.label().equals("CERTIFICATE")) {
-                found.add(certificate(block));
-            }
-        }
+        for (byte[] der : encodedCertificates(file)) found.add(certificate(der));
         if (found.isEmpty()) {
             throw new IOException(name + " holds no PEM certificate");
         }
         return found;
     }
 
-    private static X509Certificate certificate(Block block) throws GeneralSecurityException {
+    /** Returns the DER encoding of each certificate in a file; possibly none. */
+    static List<byte[]> encodedCertificates(byte[] file) {
+        return blocks(file).stream()
+                .filter(block -> CERTIFICATE_LABELS.contains(block.label()))
+                .map(Block::der)
+                .toList();
+    }
+
+    static X509Certificate certificate(byte[] der) throws GeneralSecurityException {
         return (X509Certificate)
                 CertificateFactory.getInstance("X.509")
-                        .generateCertificate(new ByteArrayInputStream(block.der()));
+                        .generateCertificate(new ByteArrayInputStream(der));
     }
 
     /**
-     * The first private key of a file: PKCS #8, PKCS #1 or SEC 1, unencrypted.
+     * The first private key of a file: PKCS #8, PKCS #1 or SEC 1, unencrypted. As in Go, the content decides the format, and any label that ends in {@code PRIVATE KEY} is accepted.
      *
      * @throws IOException for a file that cannot be read or has none
      * @throws GeneralSecurityException for a key of an unknown kind
@@ -123,7 +139,7 @@ public final class Pem {
                     return x509(name, Der.sequence(RSA, Der.bits(block.der())));
                 }
                 case "CERTIFICATE" -> {
-                    return certificate(block).getPublicKey();
+                    return certificate(block.der()).getPublicKey();
                 }
                 default -> {
                     // Curve parameters may stand in the same file.
@@ -202,40 +218,104 @@ public final class Pem {
         }
     }
 
+    /**
+     * Splits a file like Go's {@code pem.Decode}: boundaries count only at the start of a line, so a
+     * block can be commented out, and malformed blocks are skipped.
+     */
     private static List<Block> blocks(byte[] file) {
+        String text = new String(file, StandardCharsets.ISO_8859_1);
         List<Block> blocks = new ArrayList<>();
-        Matcher matcher = BLOCK.matcher(new String(file, StandardCharsets.ISO_8859_1));
-        while (matcher.find()) {
-            blocks.add(
-                    new Block(matcher.group(1), Base64.getMimeDecoder().decode(matcher.group(2))));
+        String label = null;
+        List<String> body = new ArrayList<>();
+        for (String raw : text.substring(text.startsWith(BOM) ? BOM.length() : 0).split("\n")) {
+            String line = raw.stripTrailing();
+            if (line.startsWith(BEGIN) && line.endsWith(DASHES)) {
+                label = line.substring(BEGIN.length(), line.length() - DASHES.length());
+                body.clear();
+            } else if (label != null && line.startsWith(END)) {
+                if (line.equals(END + label + DASHES)) block(label, body).ifPresent(blocks::add);
+                label = null;
+            } else if (label != null) {
+                body.add(line);
+            }
         }
         return blocks;
+    }
+
+    /** Decodes the lines between the boundaries: optional headers (RFC 1421), then Base64. */
+    private static Optional<Block> block(String label, List<String> lines) {
+        List<String> headers = lines.stream().takeWhile(line -> line.contains(":")).toList();
+        boolean encrypted =
+                label.startsWith("ENCRYPTED ")
+                        || headers.stream().anyMatch(header -> header.startsWith("DEK-Info"));
+        String base64 = String.join("", lines.subList(headers.size(), lines.size()));
+        try {
+            byte[] der = Base64.getDecoder().decode(base64.replaceAll("[ \t\r]", ""));
+            return Optional.of(new Block(label, encrypted, der));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
     }
 
     /** The first private key of a file in the form of PKCS #8, whatever form it has there. */
     private static byte[] pkcs8(String name, byte[] file) throws IOException {
         for (Block block : blocks(file)) {
-            switch (block.label()) {
-                case "PRIVATE KEY" -> {
-                    return block.der();
-                }
-                case "RSA PRIVATE KEY" -> {
-                    return wrapped(RSA, block.der());
-                }
-                case "EC PRIVATE KEY" -> {
-                    return wrapped(ecAlgorithm(name, block.der()), block.der());
-                }
-                case "ENCRYPTED PRIVATE KEY" ->
-                        throw new IOException(name + " is encrypted; decrypt it with openssl pkey");
-                default -> {
-                    // Certificates and curve parameters may stand in the same file.
-                }
+            // Certificates and curve parameters may stand in the same file.
+            if (!(" " + block.label()).endsWith(" PRIVATE KEY")) continue;
+            if (block.encrypted()) {
+                throw new IOException(name + " is encrypted; decrypt it with openssl pkey");
             }
+            // All three formats are a sequence that starts with a version.
+            List<Der.Field> fields = sequence(block.der());
+            return switch (fields.size() < 2 ? 0 : fields.get(1).tag()) {
+                case SEQUENCE -> block.der();
+                case INTEGER -> wrapped(RSA, block.der());
+                case OCTET_STRING -> wrapped(ecAlgorithm(name, block.der()), block.der());
+                default ->
+                        throw new IOException(
+                                "tls: failed to parse private key: "
+                                        + name
+                                        + " is not in PKCS #8, PKCS #1 or SEC 1 format");
+            };
         }
         throw new IOException(name + " holds no PEM private key");
     }
 
+    /** Returns the fields of a DER sequence; none if the bytes are something else. */
+    private static List<Der.Field> sequence(byte[] der) {
+        try {
+            List<Der.Field> values = Der.fields(der);
+            boolean sequence = !values.isEmpty() && values.getFirst().tag() == SEQUENCE;
+            return sequence ? Der.fields(values.getFirst().content()) : List.of();
+        } catch (IOException e) {
+            return List.of();
+        }
+    }
+
+    /**
+     * Reads an RSA key with more than two primes (RFC 8017, appendix A.1.2), which Go accepts and
+     * the JDK does not parse. The modulus and the private exponent suffice for signing.
+     */
+    private static Optional<RSAPrivateKeySpec> multiPrimeRsa(byte[] pkcs8) {
+        List<Der.Field> outer = sequence(pkcs8);
+        if (outer.size() < 3 || !Arrays.equals(Der.sequence(outer.get(1).content()), RSA)) {
+            return Optional.empty();
+        }
+        List<Der.Field> key = sequence(outer.get(2).content());
+        if (key.size() < 4 || !Arrays.equals(key.getFirst().content(), new byte[] {1})) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new RSAPrivateKeySpec(
+                        new BigInteger(1, key.get(1).content()),
+                        new BigInteger(1, key.get(3).content())));
+    }
+
     private static PrivateKey decoded(String name, byte[] pkcs8) throws GeneralSecurityException {
+        Optional<RSAPrivateKeySpec> multiPrime = multiPrimeRsa(pkcs8);
+        if (multiPrime.isPresent()) {
+            return KeyFactory.getInstance("RSA").generatePrivate(multiPrime.get());
+        }
         for (String algorithm : ALGORITHMS) {
             try {
                 return KeyFactory.getInstance(algorithm)

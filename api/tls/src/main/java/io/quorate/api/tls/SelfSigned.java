@@ -7,7 +7,6 @@ import io.quorate.api.text.DurableFiles;
 
 import java.io.IOException;
 import java.math.BigInteger;
-import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -151,7 +150,7 @@ public final class SelfSigned {
         for (String host : hosts) {
             names.add(
                     Hosts.isAddress(host)
-                            ? Der.tagged(0x87, InetAddress.getByName(host).getAddress())
+                            ? Der.tagged(0x87, Hosts.address(host).orElseThrow().getAddress())
                             : Der.tagged(0x82, host.getBytes(StandardCharsets.US_ASCII)));
         }
         return names.toArray(byte[][]::new);

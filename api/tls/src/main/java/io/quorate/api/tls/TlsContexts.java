@@ -8,12 +8,10 @@ import java.security.GeneralSecurityException;
 import java.security.KeyManagementException;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
 import javax.net.ssl.KeyManager;
-import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocketFactory;
@@ -130,7 +128,7 @@ public final class TlsContexts {
         SSLParameters parameters = range.parameters();
         // The JDK takes a certificate for this name as well as one for the host.
         files.serverName()
-                .ifPresent(name -> parameters.setServerNames(List.of(new SNIHostName(name))));
+                .ifPresent(name -> parameters.setServerNames(ServerNames.of(name)));
         return parameters;
     }
 

@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param key of the certificate
  * @param clientCertificate chain to show to servers (TL-13)
  * @param clientKey of the client certificate
- * @param trustedCa whose signatures count; without it those that the JVM trusts. Asks clients for a
+ * @param trustedCa whose signatures count; without it the system roots. Asks clients for a
  *     certificate, even where {@code clientCertAuth} is false (TL-03)
  * @param clientCertAuth asks clients for a certificate (TL-02)
  * @param crl revocation list, read at each connection (TL-10)

@@ -2,9 +2,9 @@ package io.quorate.api.tls;
 
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -13,26 +13,20 @@ import java.util.List;
 import java.util.Optional;
 
 import javax.net.ssl.ExtendedSSLSession;
-import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.StandardConstants;
 import javax.net.ssl.X509ExtendedTrustManager;
-import javax.net.ssl.X509TrustManager;
 
 /**
  * Trusts the certificates that Go would trust; {@link Verifier} has the rules. The host of a server
  * is looked at where the connection asks for that, as the JDK's clients of HTTPS do. Any thread.
  */
 final class Trust extends X509ExtendedTrustManager {
-    /** Those of the JVM, once somebody was judged by them; they are many. */
-    private static volatile List<X509Certificate> ofJvm;
-
-    /** Null for those of the JVM, which a server that asks for no certificate never needs. */
+    /** Null for the system roots, which a server that asks for no certificate never needs. */
     private final List<X509Certificate> trusted;
 
     Trust(List<X509Certificate> trusted) {
@@ -40,7 +34,7 @@ final class Trust extends X509ExtendedTrustManager {
     }
 
     /**
-     * The authorities of a file, or those that the JVM trusts.
+     * The authorities of a file, or the {@link SystemRoots}.
      *
      * @throws IOException for a file that cannot be read
      * @throws GeneralSecurityException for one without certificates
@@ -51,25 +45,11 @@ final class Trust extends X509ExtendedTrustManager {
 
     private List<X509Certificate> trusted() throws CertificateException {
         if (trusted != null) return trusted;
-        if (ofJvm == null) {
-            try {
-                ofJvm = readOfJvm();
-            } catch (GeneralSecurityException e) {
-                throw new CertificateException(e.getMessage(), e);
-            }
+        try {
+            return SystemRoots.get();
+        } catch (GeneralSecurityException e) {
+            throw new CertificateException(e.getMessage(), e);
         }
-        return ofJvm;
-    }
-
-    private static List<X509Certificate> readOfJvm() throws GeneralSecurityException {
-        TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
-        factory.init((KeyStore) null);
-        for (TrustManager manager : factory.getTrustManagers()) {
-            if (manager instanceof X509TrustManager x509) {
-                return List.of(x509.getAcceptedIssuers());
-            }
-        }
-        throw new GeneralSecurityException("this Java trusts no certificates");
     }
 
     @Override
@@ -121,11 +101,8 @@ final class Trust extends X509ExtendedTrustManager {
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        try {
-            return trusted().toArray(X509Certificate[]::new);
-        } catch (CertificateException none) {
-            return new X509Certificate[0];
-        }
+        // As in Go, a certificate request does not list the system roots.
+        return trusted == null ? new X509Certificate[0] : trusted.toArray(X509Certificate[]::new);
     }
 
     private void verify(X509Certificate[] chain, Verifier.Usage usage, List<String> hosts)
@@ -142,7 +119,8 @@ final class Trust extends X509ExtendedTrustManager {
         List<String> hosts = new ArrayList<>();
         if (session instanceof ExtendedSSLSession extended) {
             for (SNIServerName name : extended.getRequestedServerNames()) {
-                if (name instanceof SNIHostName host) hosts.add(host.getAsciiName());
+                if (name.getType() != StandardConstants.SNI_HOST_NAME) continue;
+                hosts.add(new String(name.getEncoded(), StandardCharsets.UTF_8));
             }
         }
         if (session != null && session.getPeerHost() != null) hosts.add(session.getPeerHost());

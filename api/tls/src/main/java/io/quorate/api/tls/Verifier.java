@@ -108,6 +108,7 @@ final class Verifier {
 
     /** What keeps Go from reading a certificate at all. */
     private static void checkForm(X509Certificate certificate) throws CertificateException {
+        AlternativeNames.of(certificate);
         if (certificate.getSerialNumber().signum() < 0) {
             throw new BadCertificate("x509: negative serial number", certificate);
         }

@@ -181,6 +181,14 @@ final class CertificateCases {
         host("a.b.example.com", "not a.b.example.com", new Draft("a").hosts("*.example.com"));
         host("ab.example.com", "not ab.example.com", new Draft("a").hosts("a*.example.com"));
         host("a_b.example.com", "", new Draft("a").hosts("a_b.example.com"));
+        host("a.example.com.", "", new Draft("a").hosts("a.example.com"));
+        host("localhost", "", withUri("no-scheme"));
+    }
+
+    /** A certificate for localhost that also has a URI as an alternative name. */
+    private static Draft withUri(String uri) {
+        byte[] names = Der.sequence(Draft.dns("localhost"), Der.tagged(0x86, uri.getBytes()));
+        return new Draft("a").extension("2.5.29.17", false, names);
     }
 
     private void host(String host, String says, Draft draft) {
@@ -278,6 +286,11 @@ final class CertificateCases {
                 NOT_FOR_NAME,
                 new Draft("c").permitted(network("10.0.0.0", "255.0.0.0")),
                 new Draft("m").hosts("localhost", "11.1.2.3"));
+        below(
+                "URI with an underscore permitted",
+                "",
+                new Draft("c").permitted(Der.tagged(0x86, ".example".getBytes())),
+                withUri("spiffe://trust_domain.example/etcd"));
         byte[] subject = Der.tagged(0xa4, Der.sequence());
         below("by subject", UNHANDLED, new Draft("c").permitted(subject), local());
     }

@@ -5,12 +5,12 @@ import static java.lang.System.Logger.Level.INFO;
 import io.quorate.api.dns.DnsException;
 import io.quorate.api.dns.Resolver;
 import io.quorate.api.dns.Service;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.spi.discovery.DiscoveryEnv;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.Founders;
 
 import java.net.InetAddress;
-import java.net.URI;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -85,13 +85,13 @@ final class Records {
     private String self(DiscoveryEnv env, SortedMap<String, Service> byUrl) throws DnsException {
         String advertised = env.peerUrls().getFirst();
         if (byUrl.containsKey(advertised)) return advertised;
-        URI own = URI.create(advertised);
-        Set<InetAddress> addresses = addresses(own.getHost());
+        MemberUrl own = MemberUrl.parse(advertised);
+        Set<InetAddress> addresses = addresses(own.asciiHost());
         List<String> same = new ArrayList<>();
         DnsException unknown = null;
         for (Map.Entry<String, Service> entry : byUrl.entrySet()) {
             Service target = entry.getValue();
-            if (target.port() != own.getPort()) continue;
+            if (target.port() != own.port()) continue;
             try {
                 boolean here = addresses(target.hostName()).stream().anyMatch(addresses::contains);
                 if (here) same.add(entry.getKey());
@@ -110,12 +110,11 @@ final class Records {
     }
 
     private Set<InetAddress> addresses(String host) throws DnsException {
-        String bare = host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
-        return new HashSet<>(resolver.addresses(bare));
+        return new HashSet<>(resolver.addresses(host));
     }
 
-    private String sameScheme(URI own, String found) {
-        if (found.startsWith(own.getScheme() + "://")) return found;
+    private String sameScheme(MemberUrl own, String found) {
+        if (found.startsWith(own.scheme() + "://")) return found;
         throw new DiscoveryException(
                 "bootstrap at %s from DNS for %s has scheme mismatch with expected peer %s"
                         .formatted(found, domain, own));

@@ -68,7 +68,7 @@ public final class UrlDiscoveryProvider extends MeetingProvider {
     }
 
     /**
-     * @param certificates file of those that may have signed the server's; empty for the JVM's
+     * @param certificates file of those that may have signed the server's; empty for the system roots
      */
     private static TlsLayer trust(String certificates) {
         Optional<Path> file =

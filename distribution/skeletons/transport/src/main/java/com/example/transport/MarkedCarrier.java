@@ -1,5 +1,6 @@
 package com.example.transport;
 
+import io.quorate.api.text.MemberUrl;
 import io.quorate.transport.link.Carrier;
 import io.quorate.transport.link.Frames;
 import io.quorate.transport.link.Pipe;
@@ -9,7 +10,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
-import java.net.URI;
 import java.util.List;
 
 /** How bytes travel on a connection: here as they are, on sockets that are marked. */
@@ -44,7 +44,7 @@ record MarkedCarrier(int dscp) implements Carrier {
     }
 
     @Override
-    public Pipe connect(Socket raw, InputStream in, OutputStream out, URI url) throws IOException {
+    public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url) throws IOException {
         return marked(raw, in, out);
     }
 

@@ -21,7 +21,6 @@ import io.quorate.spi.transport.Transport;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.URI;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -99,13 +98,9 @@ final class Peers implements PeerSender, AutoCloseable {
             this.transport =
                     network.open(
                             identity.clusterId(),
-                            peer(identity.memberId(), peerUrls),
+                            new Peer(identity.memberId(), peerUrls),
                             new Incoming());
         }
-    }
-
-    private static Peer peer(long id, List<String> urls) {
-        return new Peer(id, urls.stream().map(URI::create).toList());
     }
 
     /** Makes these, but for this member itself, the peers; others are let go. */
@@ -113,7 +108,7 @@ final class Peers implements PeerSender, AutoCloseable {
         Map<Long, Peer> wanted = new HashMap<>();
         for (Member member : members) {
             if (member.id() != identity.memberId()) {
-                wanted.put(member.id(), peer(member.id(), member.peerUrls()));
+                wanted.put(member.id(), new Peer(member.id(), member.peerUrls()));
             }
         }
         // A stranger that wrote to this member stays until it is known to be removed.
@@ -142,7 +137,7 @@ final class Peers implements PeerSender, AutoCloseable {
                         "remote-peer-id",
                         hex(peer.memberId()),
                         "remote-peer-urls",
-                        peer.urls().stream().map(URI::toString).toList()));
+                        peer.urls()));
     }
 
     private void drop(long id) {

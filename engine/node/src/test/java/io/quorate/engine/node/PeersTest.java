@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 import java.net.InetSocketAddress;
-import java.net.URI;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -29,7 +28,7 @@ final class PeersTest {
     /** Members that start together call each other while one is still being made. */
     @Test
     void callersBeforeTheTransportIsThereAreCalledBackAllTheSame() throws Exception {
-        Peer caller = new Peer(2, List.of(URI.create("http://member:2")));
+        Peer caller = new Peer(2, List.of("http://member:2"));
         CompletableFuture<Optional<Refusal>> admitted = new CompletableFuture<>();
         Recorded transport = new Recorded();
         try (StateMachine state =

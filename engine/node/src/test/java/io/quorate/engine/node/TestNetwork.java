@@ -213,7 +213,7 @@ final class TestNetwork implements AutoCloseable {
         }
 
         private Peer asPeer() {
-            return new Peer(id, List.of(java.net.URI.create("http://member:" + id)));
+            return new Peer(id, List.of("http://member:" + id));
         }
 
         @Override

@@ -2,9 +2,9 @@ package io.quorate.engine.server;
 
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.text.HostLookup;
 import io.quorate.api.text.LogFields;
 
-import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
@@ -22,7 +22,7 @@ final class HostNames {
 
     static final HostNames SYSTEM =
             new HostNames(
-                    name -> InetAddress.getByName(name).getHostAddress(),
+                    name -> HostLookup.addresses(name).getFirst().getHostAddress(),
                     System::nanoTime,
                     LockSupport::parkNanos);
 

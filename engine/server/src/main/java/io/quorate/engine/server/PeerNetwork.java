@@ -18,7 +18,6 @@ import io.quorate.spi.transport.TransportProvider;
 import io.quorate.spi.transport.TransportTls;
 
 import java.net.InetSocketAddress;
-import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -142,8 +141,8 @@ final class PeerNetwork implements Network {
         }
 
         @Override
-        public List<URI> listenUnix() {
-            return files.stream().map(url -> URI.create(url.text())).toList();
+        public List<String> listenUnix() {
+            return MemberUrl.texts(files);
         }
 
         @Override

@@ -1,6 +1,7 @@
 package io.quorate.engine.server;
 
 import io.quorate.api.listener.ConfigException;
+import io.quorate.api.text.IpLiteral;
 import io.quorate.api.text.MemberUrl;
 import io.quorate.api.text.RotatingFile;
 import io.quorate.api.tls.TlsFiles;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -334,9 +334,6 @@ public record ServerConfig(
             List<MemberUrl> listenMetrics,
             List<MemberUrl> advertisePeer,
             List<MemberUrl> advertiseClient) {
-        private static final Pattern IPV4 =
-                Pattern.compile("((25[0-5]|2[0-4]\\d|1?\\d?\\d)(\\.(?!$)|$)){4}");
-
         public Addresses {
             listenPeer = List.copyOf(listenPeer);
             listenClient = List.copyOf(listenClient);
@@ -401,7 +398,7 @@ public record ServerConfig(
         }
 
         private static boolean isAddress(String host) {
-            return host.indexOf(':') >= 0 || IPV4.matcher(host).matches();
+            return IpLiteral.parse(IpLiteral.withoutZone(host)).isPresent();
         }
 
         private static void reachable(List<MemberUrl> urls, String sentence) {

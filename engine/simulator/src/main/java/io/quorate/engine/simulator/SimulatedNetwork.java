@@ -203,7 +203,7 @@ final class SimulatedNetwork {
         @Override
         public String toString() {
             // Its machine may have been removed since.
-            return self.urls().getFirst().getHost();
+            return self.urls().getFirst().replaceAll("^http://|:\\d+$", "");
         }
     }
 

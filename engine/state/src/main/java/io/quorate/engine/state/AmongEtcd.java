@@ -19,7 +19,7 @@ public final class AmongEtcd {
                     + " permissions; revoke the permission and grant it anew";
 
     /** Peer URLs that mean the same to both kinds of member. */
-    private static final Pattern PLAIN_URL = Pattern.compile("https?://[\\w.:\\[\\]-]+");
+    private static final Pattern PLAIN_URL = Pattern.compile("https?://[\\w.:%\\[\\]-]+");
 
     private final StateMachine state;
 

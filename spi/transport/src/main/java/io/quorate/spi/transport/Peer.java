@@ -7,15 +7,13 @@ import java.util.List;
  * A member as its peers reach it.
  *
  * @param memberId unsigned, not 0
- * @param urls at least one; those that do not work are tried in turn. The scheme {@code https} asks
- *     for TLS
+ * @param urls as stored in the member list, to be tried in turn. The schemes {@code https} and
+ *     {@code unixs} ask for TLS. They follow Go's {@code net/url}: {@link java.net.URI} finds no
+ *     host in {@code http://stack_etcd1:2380}. The list may be empty or contain invalid URLs. A
+ *     transport skips those, and treats a peer without a usable URL as unreachable
  */
-public record Peer(long memberId, List<URI> urls) {
+public record Peer(long memberId, List<String> urls) {
     public Peer {
         urls = List.copyOf(urls);
-        if (urls.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "peer " + Long.toHexString(memberId) + " has no URL; give it one");
-        }
     }
 }

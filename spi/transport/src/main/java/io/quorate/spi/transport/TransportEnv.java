@@ -4,7 +4,6 @@ import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.plugin.Stable;
 
 import java.net.InetSocketAddress;
-import java.net.URI;
 import java.util.List;
 import java.util.Optional;
 
@@ -30,7 +29,7 @@ public interface TransportEnv {
      * Sockets of the file system to bind as well: {@code unix://PATH}, or {@code unixs://PATH} for
      * TLS. Empty unless the provider is {@linkplain TransportProvider#overUnixSockets able to}.
      */
-    default List<URI> listenUnix() {
+    default List<String> listenUnix() {
         return List.of();
     }
 

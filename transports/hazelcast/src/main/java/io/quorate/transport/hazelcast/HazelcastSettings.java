@@ -7,13 +7,14 @@ import com.hazelcast.config.JoinConfig;
 import com.hazelcast.config.NetworkConfig;
 import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
+import io.quorate.api.text.BadValue;
+import io.quorate.api.text.MemberUrl;
 
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.TransportException;
 
 import java.net.Inet6Address;
 import java.net.InetAddress;
-import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.stream.Stream;
@@ -43,11 +44,11 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
         return new HazelcastSettings(listen, all, name);
     }
 
-    private static URI parse(String address) {
+    private static MemberUrl parse(String address) {
         try {
-            URI parsed = URI.create("tcp://" + address);
-            if (parsed.getHost() != null && parsed.getPort() > 0) return parsed;
-        } catch (IllegalArgumentException e) {
+            MemberUrl parsed = MemberUrl.parse("http://" + address);
+            if (!parsed.host().isEmpty() && parsed.port() > 0) return parsed;
+        } catch (BadValue e) {
             // Told below, as a text without a port is.
         }
         throw new IllegalArgumentException(
@@ -107,14 +108,14 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
 
     /** One address to listen at, and those to look for others; nothing else. */
     private void network(Config config) {
-        URI own = parse(listen);
+        MemberUrl own = parse(listen);
         InetAddress host = resolve(own);
         if (host instanceof Inet6Address) {
             config.setProperty("hazelcast.prefer.ipv4.stack", "false");
         }
         config.setProperty("hazelcast.socket.bind.any", "false");
         NetworkConfig network =
-                config.getNetworkConfig().setPort(own.getPort()).setPortAutoIncrement(false);
+                config.getNetworkConfig().setPort(own.port()).setPortAutoIncrement(false);
         network.getInterfaces().setEnabled(true).addInterface(host.getHostAddress());
         JoinConfig join = network.getJoin();
         // It starts multicast by itself although that is disabled.
@@ -123,16 +124,16 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
         join.getTcpIpConfig().setEnabled(true).setMembers(members).setConnectionTimeoutSeconds(2);
     }
 
-    private static InetAddress resolve(URI own) {
+    private static InetAddress resolve(MemberUrl own) {
         try {
-            InetAddress host = InetAddress.getByName(own.getHost());
+            InetAddress host = InetAddress.getByName(own.host());
             if (!host.isAnyLocalAddress()) return host;
         } catch (UnknownHostException e) {
             throw new TransportException(
-                    "hazelcast.listen: the host " + own.getHost() + " is not known", e);
+                    "hazelcast.listen: the host " + own.host() + " is not known", e);
         }
         throw new IllegalArgumentException(
                 "hazelcast.listen must be the address that the other members reach, not "
-                        + own.getHost());
+                        + own.host());
     }
 }

@@ -1,6 +1,7 @@
 package io.quorate.transport.hazelcast;
 
 import com.hazelcast.core.HazelcastInstance;
+import io.quorate.api.text.MemberUrl;
 
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.Transport;
@@ -9,9 +10,9 @@ import io.quorate.spi.transport.TransportException;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportProvider;
 import io.quorate.transport.link.LinkTransport;
+import io.quorate.transport.link.PeerUrls;
 
 import java.net.InetSocketAddress;
-import java.net.URI;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
@@ -79,20 +80,17 @@ public final class HazelcastTransportProvider implements TransportProvider {
 
     private static void refuseTls(TransportEnv env) {
         boolean listens = IntStream.range(0, env.listen().size()).anyMatch(env::secure);
-        if (listens || env.self().urls().stream().anyMatch(HazelcastTransportProvider::isSecure)) {
+        if (listens || PeerUrls.valid(env.self()).stream().anyMatch(MemberUrl::secure)) {
             throw new TransportException(NO_TLS, null);
         }
-    }
-
-    static boolean isSecure(URI url) {
-        return "https".equals(url.getScheme());
     }
 
     /** What peers may call this member: the URLs that it advertises, and what is bound. */
     private static Set<String> addresses(TransportEnv env, Transport transport) {
         Set<String> addresses = new TreeSet<>();
-        for (URI url : env.self().urls()) {
-            addresses.add(TopicNetwork.address(url.getHost(), url.getPort()));
+        for (MemberUrl url : PeerUrls.valid(env.self())) {
+            if (url.local()) continue;
+            addresses.add(TopicNetwork.address(url.host(), url.port()));
         }
         for (InetSocketAddress bound : transport.addresses()) {
             addresses.add(

@@ -1,5 +1,6 @@
 package io.quorate.transport.hazelcast;
 
+import io.quorate.api.text.MemberUrl;
 import io.quorate.transport.link.Carrier;
 import io.quorate.transport.link.Pipe;
 import io.quorate.transport.link.SocketPipe;
@@ -8,7 +9,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -44,8 +44,8 @@ final class TopicCarrier implements Carrier {
     }
 
     @Override
-    public Socket socket(URI url) throws IOException {
-        if (HazelcastTransportProvider.isSecure(url)) {
+    public Socket socket(MemberUrl url) throws IOException {
+        if (url.secure()) {
             throw new IOException(HazelcastTransportProvider.NO_TLS);
         }
         return new TopicSocket(network);
@@ -59,7 +59,7 @@ final class TopicCarrier implements Carrier {
     }
 
     @Override
-    public Pipe connect(Socket raw, InputStream in, OutputStream out, URI url) throws IOException {
+    public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url) throws IOException {
         out.write(HEAD);
         return new SocketPipe(raw, in, out);
     }

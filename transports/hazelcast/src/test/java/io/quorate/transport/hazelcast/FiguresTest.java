@@ -20,7 +20,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URI;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -109,7 +108,7 @@ final class FiguresTest {
 
         Peer at(Transport transport) {
             int port = transport.addresses().getFirst().getPort();
-            return new Peer(id, List.of(URI.create("http://localhost:" + port)));
+            return new Peer(id, List.of("http://localhost:" + port));
         }
 
         @Override
@@ -119,7 +118,7 @@ final class FiguresTest {
 
         @Override
         public Peer self() {
-            return new Peer(id, List.of(URI.create("http://localhost:1")));
+            return new Peer(id, List.of("http://localhost:1"));
         }
 
         @Override

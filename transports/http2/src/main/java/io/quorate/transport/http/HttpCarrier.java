@@ -17,6 +17,7 @@ import io.quorate.api.grpc.GrpcClientConnection;
 import io.quorate.api.grpc.GrpcServer;
 import io.quorate.api.grpc.GrpcServerConnection;
 import io.quorate.api.grpc.Traffic;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.transport.link.Carrier;
 import io.quorate.transport.link.Pipe;
 
@@ -25,11 +26,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
@@ -188,13 +187,13 @@ final class HttpCarrier implements Carrier {
     // ---- whom we connect to
 
     @Override
-    public Pipe connect(Socket raw, InputStream in, OutputStream out, URI url) throws IOException {
+    public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url) throws IOException {
         GrpcClientConnection connection =
                 new GrpcClientConnection(
                         new SocketSink(raw, out),
                         client,
-                        Objects.requireNonNullElse(url.getRawAuthority(), "localhost"),
-                        List.of("https", "unixs").contains(url.getScheme()),
+                        url.authority(),
+                        url.secure(),
                         threads,
                         timer,
                         Deadline.getSystemTicker(),

@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Timeout;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -64,8 +63,8 @@ final class OtherTransportTest {
             this(id, new LinkedBlockingQueue<>());
         }
 
-        URI url(Transport transport) {
-            return URI.create("http://localhost:" + transport.addresses().getFirst().getPort());
+        String url(Transport transport) {
+            return "http://localhost:" + transport.addresses().getFirst().getPort();
         }
 
         @Override
@@ -75,7 +74,7 @@ final class OtherTransportTest {
 
         @Override
         public Peer self() {
-            return new Peer(id, List.of(URI.create("http://localhost:1")));
+            return new Peer(id, List.of("http://localhost:1"));
         }
 
         @Override

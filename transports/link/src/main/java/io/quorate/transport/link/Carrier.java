@@ -1,10 +1,11 @@
 package io.quorate.transport.link;
 
+import io.quorate.api.text.MemberUrl;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
-import java.net.URI;
 import java.util.List;
 
 /**
@@ -43,7 +44,7 @@ public interface Carrier extends AutoCloseable {
      *
      * @throws IOException when there is no way to such a URL
      */
-    default Socket socket(URI url) throws IOException {
+    default Socket socket(MemberUrl url) throws IOException {
         return new Socket();
     }
 
@@ -62,7 +63,7 @@ public interface Carrier extends AutoCloseable {
      * @param raw connected, below TLS if there is any
      * @throws OtherProtocolException when the answer shows that the server speaks something else
      */
-    Pipe connect(Socket raw, InputStream in, OutputStream out, URI url) throws IOException;
+    Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url) throws IOException;
 
     /** Releases what it shares between connections; all of those were cut before. */
     @Override

@@ -1,22 +1,19 @@
 package io.quorate.transport.link;
 
+import io.quorate.api.text.HostLookup;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.api.tls.ChannelSocket;
-import io.quorate.api.tls.UnixUrl;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.Refusal;
 import io.quorate.spi.transport.TransportEnv;
 
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
-import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.channels.SocketChannel;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
 
 import javax.net.ssl.SSLException;
 
@@ -39,7 +36,7 @@ final class Dialer {
      *
      * @throws Refused when one of the two does not want to talk to the other
      */
-    Connection dial(Peer peer, URI url, Hello.Lane lane) throws IOException {
+    Connection dial(Peer peer, MemberUrl url, Hello.Lane lane) throws IOException {
         int timeout = (int) settings.connectTimeout().toMillis();
         boolean spilling = lane == Hello.Lane.MESSAGES && carrier.writesStraightThrough();
         Socket raw = connect(url, spilling, timeout);
@@ -68,17 +65,16 @@ final class Dialer {
         }
     }
 
-    private Socket connect(URI url, boolean spilling, int timeout) throws IOException {
-        Optional<UnixUrl> local = UnixUrl.of(url.toString());
+    private Socket connect(MemberUrl url, boolean spilling, int timeout) throws IOException {
         Socket socket =
-                local.isPresent()
-                        ? ChannelSocket.connect(local.get().file(), timeout)
+                url.local()
+                        ? ChannelSocket.connect(url.file(), timeout)
                         : connectToHost(url, spilling, timeout);
         return spilling ? new SpillingSocket(socket.getChannel()) : socket;
     }
 
     /** Tries the addresses of the host in turn: a peer may listen at one of them only. */
-    private Socket connectToHost(URI url, boolean withChannel, int timeout) throws IOException {
+    private Socket connectToHost(MemberUrl url, boolean withChannel, int timeout) throws IOException {
         IOException first = null;
         for (InetSocketAddress address : addresses(url)) {
             Socket socket = withChannel ? SocketChannel.open().socket() : carrier.socket(url);
@@ -94,18 +90,18 @@ final class Dialer {
         throw first;
     }
 
-    private static List<InetSocketAddress> addresses(URI url) {
+    private static List<InetSocketAddress> addresses(MemberUrl url) {
         try {
-            return Stream.of(InetAddress.getAllByName(url.getHost()))
-                    .map(address -> new InetSocketAddress(address, url.getPort()))
+            return HostLookup.addresses(url.host()).stream()
+                    .map(address -> new InetSocketAddress(address, url.port()))
                     .toList();
         } catch (UnknownHostException e) {
             // A carrier may need the name only; the others say that it is unknown.
-            return List.of(InetSocketAddress.createUnresolved(url.getHost(), url.getPort()));
+            return List.of(InetSocketAddress.createUnresolved(url.host(), url.port()));
         }
     }
 
-    private Connection welcomed(Socket raw, Socket secured, Peer peer, URI url, Hello.Lane lane)
+    private Connection welcomed(Socket raw, Socket secured, Peer peer, MemberUrl url, Hello.Lane lane)
             throws IOException {
         try {
             Connection connection =

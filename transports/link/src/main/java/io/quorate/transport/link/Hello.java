@@ -4,7 +4,6 @@ import io.quorate.spi.transport.Peer;
 
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -31,8 +30,9 @@ record Hello(long clusterId, Peer from, long to, String version, Lane lane) {
             out.writeLong(to);
             out.writeUTF(version);
             out.writeByte(lane.ordinal());
-            out.writeByte(from.urls().size());
-            for (URI url : from.urls()) out.writeUTF(url.toString());
+            List<String> urls = PeerUrls.advertised(from);
+            out.writeByte(urls.size());
+            for (String url : urls) out.writeUTF(url);
         });
     }
 
@@ -43,9 +43,9 @@ record Hello(long clusterId, Peer from, long to, String version, Lane lane) {
             long to = in.readLong();
             String version = in.readUTF();
             Lane lane = Lane.values()[in.readUnsignedByte()];
-            List<URI> urls = new ArrayList<>();
+            List<String> urls = new ArrayList<>();
             for (int count = in.readUnsignedByte(); count > 0; count--) {
-                urls.add(URI.create(in.readUTF()));
+                urls.add(in.readUTF());
             }
             return new Hello(cluster, new Peer(from, urls), to, version, lane);
         } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {

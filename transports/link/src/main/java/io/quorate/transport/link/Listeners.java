@@ -10,7 +10,6 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.StandardSocketOptions;
-import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -46,7 +45,7 @@ public final class Listeners implements AutoCloseable {
             for (InetSocketAddress address : env.listen()) {
                 servers.add(bind(address, env.reusePort()));
             }
-            for (URI url : env.listenUnix()) servers.add(UnixServerSocket.at(url));
+            for (String url : env.listenUnix()) servers.add(UnixServerSocket.at(url));
         } catch (TransportException e) {
             servers.forEach(Listeners::quietly);
             throw e;

@@ -4,12 +4,12 @@ import static java.lang.System.Logger.Level.DEBUG;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.text.MemberUrl;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportHandler;
 
 import java.io.IOException;
-import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,6 +47,7 @@ final class PeerLink {
     private static final int DIRECT_BYTES_MAX = 32 << 10;
 
     private final Peer peer;
+    private final List<MemberUrl> urls;
     private final TransportEnv env;
     private final LinkSettings settings;
     private final TransportHandler handler;
@@ -74,6 +75,7 @@ final class PeerLink {
             TransportHandler handler,
             Dialer dialer) {
         this.peer = peer;
+        this.urls = PeerUrls.dialable(peer, true);
         this.env = env;
         this.settings = settings;
         this.handler = handler;
@@ -158,7 +160,8 @@ final class PeerLink {
 
     /** One connection from its beginning to its end; false when there was none. */
     private boolean attempt(int failures) throws InterruptedException {
-        URI url = peer.urls().get(failures % peer.urls().size());
+        if (urls.isEmpty()) return false;
+        MemberUrl url = urls.get(failures % urls.size());
         boolean welcome = false;
         try (Connection current = dialer.dial(peer, url, Hello.Lane.MESSAGES)) {
             connection = current;
@@ -178,7 +181,7 @@ final class PeerLink {
         return welcome;
     }
 
-    private void connected(URI url) {
+    private void connected(MemberUrl url) {
         connectedSince = System.nanoTime();
         refusal = "";
         connected = true;
@@ -196,7 +199,7 @@ final class PeerLink {
      * A peer that is down is nothing to tell every second, and nothing to warn of. One that refuses
      * this member may have been down before.
      */
-    private void failed(URI url, boolean welcome, int failures, Exception e) {
+    private void failed(MemberUrl url, boolean welcome, int failures, Exception e) {
         boolean refused =
                 e instanceof SSLException && !String.valueOf(e.getMessage()).equals(refusal);
         if (refused) refusal = e.getMessage();

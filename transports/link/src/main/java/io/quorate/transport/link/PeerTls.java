@@ -2,28 +2,24 @@ package io.quorate.transport.link;
 
 import static java.lang.System.Logger.Level.WARNING;
 
-import io.quorate.api.tls.UnixUrl;
+import io.quorate.api.text.MemberUrl;
+import io.quorate.api.tls.ServerNames;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportTls;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.Socket;
 import java.net.SocketException;
-import java.net.URI;
+import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
-import javax.net.ssl.SNIHostName;
-import javax.net.ssl.SNIMatcher;
-import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
-import javax.net.ssl.StandardConstants;
+import javax.net.ssl.SSLSocketFactory;
 
 /** TLS on the sockets between members (TL-04). Methods block; any thread may call them. */
 public final class PeerTls {
@@ -32,11 +28,10 @@ public final class PeerTls {
     private PeerTls() {}
 
     /** Shakes hands with the peer if its URL asks for TLS; else returns the socket as it is. */
-    public static Socket connect(TransportEnv env, Socket raw, URI url, List<String> protocols)
+    public static Socket connect(TransportEnv env, Socket raw, MemberUrl url, List<String> protocols)
             throws IOException {
-        Optional<UnixUrl> local = UnixUrl.of(url.toString());
-        if (!local.map(UnixUrl::secure).orElse("https".equals(url.getScheme()))) return raw;
-        String host = local.map(UnixUrl::host).orElse(url.getHost());
+        if (!url.secure()) return raw;
+        String host = url.serverName();
         if (env.tls().isEmpty()) {
             throw new IOException(
                     url
@@ -49,8 +44,11 @@ public final class PeerTls {
                                 .get()
                                 .client()
                                 .getSocketFactory()
-                                .createSocket(raw, host, url.getPort(), true);
+                                .createSocket(raw, host, url.port(), true);
         SSLParameters parameters = env.tls().get().clientParameters();
+        if (parameters.getServerNames() == null && !url.local()) {
+            parameters.setServerNames(ServerNames.of(host));
+        }
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
         parameters.setApplicationProtocols(protocols.toArray(String[]::new));
         secured.setSSLParameters(parameters);
@@ -85,46 +83,30 @@ public final class PeerTls {
     public static Socket accept(TransportEnv env, Socket raw, String... protocols)
             throws IOException {
         TransportTls tls = env.tls().orElseThrow();
-        InputStream nothingReadYet = new ByteArrayInputStream(new byte[0]);
-        SSLSocket secured =
-                (SSLSocket) tls.server().getSocketFactory().createSocket(raw, nothingReadYet, true);
+        SSLSocketFactory sockets = tls.server().getSocketFactory();
         SSLParameters parameters = tls.serverParameters();
         parameters.setApplicationProtocols(protocols);
-        AskedName asked = new AskedName();
-        parameters.setSNIMatchers(List.of(asked));
-        secured.setSSLParameters(parameters);
+        byte[] hello = {};
         try {
+            hello = ServerNames.readFirstRecord(raw.getInputStream());
+            SSLSocket secured =
+                    (SSLSocket) sockets.createSocket(raw, new ByteArrayInputStream(hello), true);
+            secured.setSSLParameters(parameters);
             secured.startHandshake();
+            return secured;
         } catch (IOException e) {
             // The fields are those of etcd's line (TL-20).
             Map<String, Object> fields = new LinkedHashMap<>();
             fields.put("remote-addr", remote(raw));
-            fields.put("server-name", asked.name);
+            fields.put("server-name", ServerNames.requestedIn(ByteBuffer.wrap(hello)));
             fields.put("error", String.valueOf(e.getMessage()));
             LOG.log(WARNING, "rejected connection on peer endpoint", fields);
             throw e;
         }
-        return secured;
     }
 
     /** As Go prints addresses. */
     private static String remote(Socket raw) {
-        String host = raw.getInetAddress().getHostAddress();
-        return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + raw.getPort();
-    }
-
-    /** The name that a client asks for, which the session of a handshake that fails has lost. */
-    private static final class AskedName extends SNIMatcher {
-        private volatile String name = "";
-
-        AskedName() {
-            super(StandardConstants.SNI_HOST_NAME);
-        }
-
-        @Override
-        public boolean matches(SNIServerName asked) {
-            if (asked instanceof SNIHostName host) name = host.getAsciiName();
-            return true;
-        }
+        return MemberUrl.hostPort(raw.getInetAddress().getHostAddress(), raw.getPort());
     }
 }

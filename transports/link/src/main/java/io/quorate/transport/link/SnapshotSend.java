@@ -1,5 +1,6 @@
 package io.quorate.transport.link;
 
+import io.quorate.api.text.MemberUrl;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.TransportEnv;
@@ -7,7 +8,6 @@ import io.quorate.spi.transport.TransportException;
 
 import java.io.IOException;
 import java.io.OutputStream;
-import java.net.URI;
 import java.util.concurrent.CompletableFuture;
 
 /** One snapshot on its way to a peer, on a connection and a thread of its own. */
@@ -75,8 +75,8 @@ final class SnapshotSend implements Runnable {
     }
 
     private Connection dial() throws IOException {
-        IOException last = null;
-        for (URI url : peer.urls()) {
+        IOException last = PeerUrls.noneDialable();
+        for (MemberUrl url : PeerUrls.valid(peer)) {
             try {
                 return dialer.dial(peer, url, Hello.Lane.SNAPSHOT);
             } catch (IOException e) {

@@ -1,25 +1,25 @@
 package io.quorate.transport.link;
 
+import io.quorate.api.text.BadValue;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.api.tls.ChannelSocket;
-import io.quorate.api.tls.UnixUrl;
 import io.quorate.spi.transport.TransportException;
 
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.StandardProtocolFamily;
-import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 
 /** A socket of the file system that accepts connections, and whose file goes with it. */
 final class UnixServerSocket extends ServerSocket {
-    private final UnixUrl url;
+    private final MemberUrl url;
     private final ServerSocketChannel channel =
             ServerSocketChannel.open(StandardProtocolFamily.UNIX);
 
-    private UnixServerSocket(UnixUrl url) throws IOException {
+    private UnixServerSocket(MemberUrl url) throws IOException {
         this.url = url;
         try {
             // As etcd, this takes the place of what an earlier process has left there.
@@ -34,12 +34,10 @@ final class UnixServerSocket extends ServerSocket {
     /**
      * @throws TransportException when it cannot be bound
      */
-    static UnixServerSocket at(URI url) {
+    static UnixServerSocket at(String url) {
         try {
-            return new UnixServerSocket(
-                    UnixUrl.of(url.toString())
-                            .orElseThrow(() -> new IOException("it names no file")));
-        } catch (IOException e) {
+            return new UnixServerSocket(MemberUrl.parse(url));
+        } catch (IOException | BadValue e) {
             throw new TransportException(
                     "cannot listen for peers on " + url + ": " + e.getMessage(), e);
         }

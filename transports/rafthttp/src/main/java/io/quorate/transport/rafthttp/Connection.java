@@ -2,6 +2,8 @@ package io.quorate.transport.rafthttp;
 
 import static java.net.HttpURLConnection.HTTP_NO_CONTENT;
 
+import io.quorate.api.text.HostLookup;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.transport.link.Deadlines;
 import io.quorate.transport.link.PeerTls;
 
@@ -17,7 +19,6 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
-import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -56,9 +57,9 @@ final class Connection implements Closeable {
     }
 
     /** Tries the addresses of the host in turn: a peer may listen at one of them only. */
-    static Connection dial(Local local, URI url) throws IOException {
+    static Connection dial(Local local, MemberUrl url) throws IOException {
         IOException first = null;
-        for (InetAddress address : InetAddress.getAllByName(url.getHost())) {
+        for (InetAddress address : HostLookup.addresses(url.host())) {
             try {
                 return dial(local, url, address);
             } catch (SocketException | SocketTimeoutException e) {
@@ -68,12 +69,12 @@ final class Connection implements Closeable {
         throw first;
     }
 
-    private static Connection dial(Local local, URI url, InetAddress address) throws IOException {
+    private static Connection dial(Local local, MemberUrl url, InetAddress address) throws IOException {
         Duration timeout = local.settings().connectTimeout();
         Socket raw = new Socket();
         try (var _ = local.deadlines().closing(raw, timeout.multipliedBy(2))) {
             raw.setTcpNoDelay(true);
-            raw.connect(new InetSocketAddress(address, url.getPort()), (int) timeout.toMillis());
+            raw.connect(new InetSocketAddress(address, url.port()), (int) timeout.toMillis());
             return new Connection(local, raw, PeerTls.connect(local.env(), raw, url, List.of()));
         } catch (IOException | RuntimeException e) {
             raw.close();

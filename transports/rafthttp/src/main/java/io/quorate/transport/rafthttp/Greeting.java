@@ -5,15 +5,15 @@ import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 import static java.net.HttpURLConnection.HTTP_OK;
 import static java.net.HttpURLConnection.HTTP_PRECON_FAILED;
 
+import io.quorate.api.text.MemberUrl;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.Refusal;
+import io.quorate.transport.link.PeerUrls;
 import io.quorate.transport.link.Refused;
 
 import java.io.IOException;
 import java.net.ProtocolException;
-import java.net.URI;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * The headers by which members say what they are (PE-11), and the answers by which they refuse each
@@ -30,8 +30,8 @@ final class Greeting {
     private Greeting() {}
 
     /** A request of this member to a peer. */
-    static Head request(Local local, String method, String path, long to, URI url) {
-        List<String> urls = local.env().self().urls().stream().map(URI::toString).toList();
+    static Head request(Local local, String method, String path, long to, MemberUrl url) {
+        List<String> urls = PeerUrls.advertised(local.env().self());
         return signed(local, Head.request(method, path, url))
                 .with(FROM, Long.toHexString(local.id()))
                 .with(TO, Long.toHexString(to))
@@ -52,10 +52,8 @@ final class Greeting {
     static Peer sender(Head request) throws ProtocolException {
         try {
             long id = Long.parseUnsignedLong(request.field(FROM), 16);
-            List<URI> urls = Stream.of(request.field(URLS).split(",")).map(URI::create).toList();
-            boolean usable =
-                    urls.stream().allMatch(url -> url.getHost() != null && url.getPort() >= 0);
-            if (id != 0 && usable) return new Peer(id, urls);
+            Peer sender = new Peer(id, List.of(request.field(URLS).split(",")));
+            if (id != 0 && !PeerUrls.valid(sender).isEmpty()) return sender;
         } catch (IllegalArgumentException e) {
             // It is refused like one that names nothing.
         }
@@ -106,7 +104,7 @@ final class Greeting {
      *
      * @throws Refused when one of the two does not want to talk to the other
      */
-    static void requireWelcome(Local local, Head answer, Body body, URI url) throws IOException {
+    static void requireWelcome(Local local, Head answer, Body body, MemberUrl url) throws IOException {
         if (answer.field(CLUSTER).isEmpty()) {
             throw new Refused(
                     Refusal.OTHER_TRANSPORT,

@@ -2,11 +2,12 @@ package io.quorate.transport.rafthttp;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.quorate.api.text.MemberUrl;
+
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ProtocolException;
-import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,8 +27,8 @@ record Head(String line, Map<String, String> fields) {
     private static final int FIELDS_MAX = 64;
     private static final Pattern STATUS = Pattern.compile("HTTP/1\\.[01] (\\d{3})( .*)?");
 
-    static Head request(String method, String path, URI url) {
-        return new Head(method + " " + path + " HTTP/1.1", Map.of("Host", url.getRawAuthority()));
+    static Head request(String method, String path, MemberUrl url) {
+        return new Head(method + " " + path + " HTTP/1.1", Map.of("Host", url.authority()));
     }
 
     /** The reason behind the status is left empty (RFC 9112 §4). */

@@ -3,10 +3,10 @@ package io.quorate.transport.rafthttp;
 import static java.net.HttpURLConnection.HTTP_NO_CONTENT;
 import static java.net.HttpURLConnection.HTTP_OK;
 
+import io.quorate.api.text.MemberUrl;
 import io.quorate.transport.link.MessageQueue;
 
 import java.io.IOException;
-import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -33,7 +33,7 @@ final class Pipeline implements Runnable {
     private final MessageQueue queue;
     private final Redialer dialer;
     private final CountDownLatch asked = new CountDownLatch(1);
-    private volatile Optional<URI> welcome = Optional.empty();
+    private volatile Optional<MemberUrl> welcome = Optional.empty();
     private int failures;
 
     /**
@@ -55,7 +55,7 @@ final class Pipeline implements Runnable {
     }
 
     /** Notes where the peer lets this member in, if anywhere. Called by one other thread. */
-    void welcomeAt(Optional<URI> url) {
+    void welcomeAt(Optional<MemberUrl> url) {
         boolean news = url.isPresent() && !url.equals(welcome);
         welcome = url;
         asked.countDown();
@@ -87,7 +87,7 @@ final class Pipeline implements Runnable {
         }
     }
 
-    private void serve(URI url) throws IOException, InterruptedException {
+    private void serve(MemberUrl url) throws IOException, InterruptedException {
         Head post =
                 Greeting.request(local, "POST", MESSAGE_PATH, to, url)
                         .with("Content-Type", "application/protobuf");
@@ -109,7 +109,7 @@ final class Pipeline implements Runnable {
     }
 
     /** Measures a round trip; returns when the next is due, by {@link System#nanoTime}. */
-    private long probe(Connection connection, URI url) throws IOException {
+    private long probe(Connection connection, MemberUrl url) throws IOException {
         long start = System.nanoTime();
         exchange(connection, Head.request("GET", PROBE_PATH, url), new byte[0], HTTP_OK);
         local.metrics().roundTrip(to, System.nanoTime() - start);

@@ -1,7 +1,8 @@
 package io.quorate.transport.rafthttp;
 
+import io.quorate.api.text.MemberUrl;
+
 import java.io.IOException;
-import java.net.URI;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
@@ -17,7 +18,7 @@ final class Redialer {
     }
 
     /** Connects; the caller closes the connection, unless {@link #end} does so first. */
-    Connection dial(URI url) throws IOException {
+    Connection dial(MemberUrl url) throws IOException {
         connection = Connection.dial(local, url);
         // After the assignment, so that either this or end() sees the other.
         if (ended) connection.close();

@@ -3,11 +3,12 @@ package io.quorate.transport.rafthttp;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.text.MemberUrl;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.SnapshotBody;
+import io.quorate.transport.link.PeerUrls;
 
 import java.io.IOException;
-import java.net.URI;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -30,6 +31,7 @@ final class Remote {
 
     private final Local local;
     private final Peer peer;
+    private final List<MemberUrl> urls;
     private final long id;
     private final Pipeline pipeline;
     private final List<Redialer> subscriptions;
@@ -44,6 +46,7 @@ final class Remote {
     Remote(Local local, Peer peer) {
         this.local = local;
         this.peer = peer;
+        this.urls = PeerUrls.dialable(peer, false);
         this.id = peer.memberId();
         this.pipeline = new Pipeline(local, id, this::reached, this::lost);
         this.subscriptions =
@@ -53,11 +56,11 @@ final class Remote {
         start("peer-to-", pipeline);
     }
 
-    private Redialer subscribe(Lane lane, Consumer<Optional<URI>> welcome) {
+    private Redialer subscribe(Lane lane, Consumer<Optional<MemberUrl>> welcome) {
         var dialer = new Redialer(local);
         start(
                 "peer-" + lane.name().toLowerCase(Locale.ROOT) + "-of-",
-                new Subscription(local, peer, lane, dialer, welcome));
+                new Subscription(local, peer, urls, lane, dialer, welcome));
         return dialer;
     }
 
@@ -85,7 +88,7 @@ final class Remote {
     }
 
     CompletableFuture<Void> sendSnapshot(byte[] header, SnapshotBody body) {
-        var post = new SnapshotPost(local, peer, header);
+        var post = new SnapshotPost(local, peer, urls, header);
         snapshots.add(post);
         if (ended) post.cancel();
         return CompletableFuture.runAsync(

@@ -2,16 +2,18 @@ package io.quorate.transport.rafthttp;
 
 import static java.net.HttpURLConnection.HTTP_NO_CONTENT;
 
+import io.quorate.api.text.MemberUrl;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.TransportException;
+import io.quorate.transport.link.PeerUrls;
 
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.net.URI;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -27,6 +29,7 @@ final class SnapshotPost extends OutputStream {
 
     private final Local local;
     private final Peer peer;
+    private final List<MemberUrl> urls;
     private final byte[] header;
     private final Redialer dialer;
 
@@ -36,9 +39,10 @@ final class SnapshotPost extends OutputStream {
     // Null before the first bytes.
     private Chunks chunks;
 
-    SnapshotPost(Local local, Peer peer, byte[] header) {
+    SnapshotPost(Local local, Peer peer, List<MemberUrl> urls, byte[] header) {
         this.local = local;
         this.peer = peer;
+        this.urls = urls;
         this.header = header;
         this.dialer = new Redialer(local);
     }
@@ -92,13 +96,14 @@ final class SnapshotPost extends OutputStream {
     }
 
     private Chunks chunks() throws IOException {
-        for (Iterator<URI> urls = peer.urls().iterator(); chunks == null; ) {
-            URI url = urls.next();
+        if (urls.isEmpty()) throw PeerUrls.noneDialable();
+        for (Iterator<MemberUrl> untried = urls.iterator(); chunks == null; ) {
+            MemberUrl url = untried.next();
             Connection connection;
             try {
                 connection = dialer.dial(url);
             } catch (IOException e) {
-                if (urls.hasNext()) continue;
+                if (untried.hasNext()) continue;
                 throw e;
             }
             begin(connection, url);
@@ -106,7 +111,7 @@ final class SnapshotPost extends OutputStream {
         return chunks;
     }
 
-    private void begin(Connection connection, URI url) throws IOException {
+    private void begin(Connection connection, MemberUrl url) throws IOException {
         connection.readPatiently();
         connection.writePatiently();
         Thread.ofVirtual()

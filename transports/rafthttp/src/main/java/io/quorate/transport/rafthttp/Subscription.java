@@ -4,6 +4,7 @@ import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 import static java.net.HttpURLConnection.HTTP_OK;
 
+import io.quorate.api.text.MemberUrl;
 import io.quorate.spi.transport.Peer;
 import io.quorate.transport.link.Refused;
 
@@ -11,7 +12,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
-import java.net.URI;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -22,9 +23,10 @@ final class Subscription implements Runnable {
 
     private final Local local;
     private final Peer peer;
+    private final List<MemberUrl> urls;
     private final Lane lane;
     private final Redialer dialer;
-    private final Consumer<Optional<URI>> welcome;
+    private final Consumer<Optional<MemberUrl>> welcome;
     private int failures;
     private String lastError = "";
 
@@ -32,9 +34,10 @@ final class Subscription implements Runnable {
      * @param welcome hears of each attempt: at which URL the peer lets this member in, if it does
      */
     Subscription(
-            Local local, Peer peer, Lane lane, Redialer dialer, Consumer<Optional<URI>> welcome) {
+            Local local, Peer peer, List<MemberUrl> urls, Lane lane, Redialer dialer, Consumer<Optional<MemberUrl>> welcome) {
         this.local = local;
         this.peer = peer;
+        this.urls = urls;
         this.lane = lane;
         this.dialer = dialer;
         this.welcome = welcome;
@@ -42,22 +45,26 @@ final class Subscription implements Runnable {
 
     @Override
     public void run() {
+        if (urls.isEmpty()) {
+            welcome.accept(Optional.empty());
+            return;
+        }
         int turn = 0;
         while (!dialer.hasEnded()) {
-            URI url = peer.urls().get(turn);
+            MemberUrl url = urls.get(turn);
             try (Connection connection = dialer.dial(url)) {
                 subscribe(connection, url);
             } catch (IOException | RuntimeException e) {
                 welcome.accept(Optional.empty());
                 if (!dialer.hasEnded()) tell(url, e);
-                turn = (turn + 1) % peer.urls().size();
+                turn = (turn + 1) % urls.size();
             }
             dialer.pause(++failures);
         }
     }
 
     /** Returns only when the peer has not heard of this member yet. */
-    private void subscribe(Connection connection, URI url) throws IOException {
+    private void subscribe(Connection connection, MemberUrl url) throws IOException {
         Head request = Greeting.request(local, "GET", lane.path(local.id()), peer.memberId(), url);
         Head answer = connection.ask(request, new byte[0]);
         Body body = connection.body(answer);
@@ -75,7 +82,7 @@ final class Subscription implements Runnable {
     }
 
     /** A peer that is down is nothing to warn of, and no error is worth a line each second. */
-    private void tell(URI url, Exception e) {
+    private void tell(MemberUrl url, Exception e) {
         if (e instanceof Refused refused) {
             local.handler().refused(peer.memberId(), refused.reason(), refused.getMessage());
             return;

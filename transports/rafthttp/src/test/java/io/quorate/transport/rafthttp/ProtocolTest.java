@@ -30,7 +30,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.URI;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -56,7 +55,7 @@ final class ProtocolTest {
     ProtocolTest() throws IOException {
         etcd.setSoTimeout(60_000);
         transport.put(
-                new Peer(0xb2, List.of(URI.create("http://localhost:" + etcd.getLocalPort()))));
+                new Peer(0xb2, List.of("http://localhost:" + etcd.getLocalPort())));
     }
 
     @AfterEach
@@ -277,7 +276,7 @@ final class ProtocolTest {
 
         @Override
         public Peer self() {
-            return new Peer(0xa1, List.of(URI.create("http://one:1"), URI.create("http://two:2")));
+            return new Peer(0xa1, List.of("http://one:1", "http://two:2"));
         }
 
         @Override

@@ -1,5 +1,6 @@
 package io.quorate.transport.tcp;
 
+import io.quorate.api.text.MemberUrl;
 import io.quorate.transport.link.Carrier;
 import io.quorate.transport.link.Frames;
 import io.quorate.transport.link.Pipe;
@@ -8,7 +9,6 @@ import io.quorate.transport.link.SocketPipe;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
-import java.net.URI;
 import java.util.List;
 
 /** The frames of a link right on the socket. */
@@ -44,7 +44,7 @@ final class TcpCarrier implements Carrier {
     }
 
     @Override
-    public Pipe connect(Socket raw, InputStream in, OutputStream out, URI url) {
+    public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url) {
         return new SocketPipe(raw, in, out);
     }
 }

@@ -7,7 +7,6 @@ import io.quorate.spi.transport.TransportMetrics;
 import io.quorate.spi.transport.TransportTls;
 
 import java.net.InetSocketAddress;
-import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,7 +20,7 @@ record FixedAddress(InetSocketAddress address, boolean reusePort) implements Tra
 
     @Override
     public Peer self() {
-        return new Peer(1, List.of(URI.create("http://localhost:" + address.getPort())));
+        return new Peer(1, List.of("http://localhost:" + address.getPort()));
     }
 
     @Override

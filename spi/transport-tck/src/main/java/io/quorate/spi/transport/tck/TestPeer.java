@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -69,7 +68,7 @@ final class TestPeer implements AutoCloseable {
     /** This member, reached at another address. */
     Peer at(InetSocketAddress address) {
         String scheme = secure ? "https" : "http";
-        return new Peer(id, List.of(URI.create(scheme + "://localhost:" + address.getPort())));
+        return new Peer(id, List.of(scheme + "://localhost:" + address.getPort()));
     }
 
     @Override
@@ -130,7 +129,7 @@ final class TestPeer implements AutoCloseable {
 
         @Override
         public Peer self() {
-            return new Peer(options.id, List.of(URI.create("http://localhost:1")));
+            return new Peer(options.id, List.of("http://localhost:1"));
         }
 
         @Override

@@ -36,7 +36,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -63,6 +62,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 @DisplayNameGeneration(DisplayNameGenerator.Standard.class)
 public abstract class TransportContract {
     private static final long SECONDS = 30;
+
+    /** A member list may contain these. */
+    private static final List<String> INVALID_URLS =
+            List.of("", "127.0.0.1:9", "http://", "http://a b:1", "http://a:65536", "ftp://a:1");
 
     private final List<AutoCloseable> open = new ArrayList<>();
 
@@ -406,10 +409,37 @@ public abstract class TransportContract {
     void urlsAreTriedInTurn() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
-        List<URI> urls = new ArrayList<>();
+        List<String> urls = new ArrayList<>();
         urls.add(url(freeAddress()));
         urls.addAll(b.asPeer().urls());
         a.transport.put(new Peer(2, urls));
+        delivered(a, b, number(1));
+    }
+
+    @Test
+    void invalidUrlsAreSkipped() throws Exception {
+        TestPeer a = peer(1);
+        TestPeer b = peer(2);
+        List<String> urls = new ArrayList<>(INVALID_URLS);
+        urls.addAll(b.asPeer().urls());
+        a.transport.put(new Peer(2, urls));
+        delivered(a, b, number(1));
+    }
+
+    @Test
+    void peerWithoutValidUrlIsUnreachableUntilItIsUpdated() throws Exception {
+        TestPeer a = peer(1);
+        a.transport.put(new Peer(2, INVALID_URLS));
+        a.transport.put(new Peer(3, List.of()));
+        Set<Long> waiting = new HashSet<>(Set.of(2L, 3L));
+        for (long id : waiting) {
+            a.transport.send(id, number(0));
+            failed(a.transport.sendSnapshot(id, new byte[0], new Body(out -> out.write(1))), "");
+            assertTrue(a.transport.connectedSince(id).isEmpty());
+        }
+        while (!waiting.isEmpty()) waiting.remove(next(a.unreachable));
+        TestPeer b = peer(2);
+        a.transport.put(b.asPeer());
         delivered(a, b, number(1));
     }
 
@@ -806,8 +836,8 @@ public abstract class TransportContract {
         }
     }
 
-    private static URI url(InetSocketAddress address) {
-        return URI.create("http://localhost:" + address.getPort());
+    private static String url(InetSocketAddress address) {
+        return "http://localhost:" + address.getPort();
     }
 
     private static byte[] random(int size) {

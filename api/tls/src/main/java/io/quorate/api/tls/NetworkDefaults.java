@@ -1,0 +1,36 @@
+package io.quorate.api.tls;
+
+import java.security.Security;
+
+/**
+ * JVM-wide settings that make name resolution and TLS behave as in Go. Programs apply them;
+ * libraries leave the JVM that hosts them alone.
+ */
+public final class NetworkDefaults {
+    private static final String DISABLED_EXTENSIONS = "jdk.tls.server.disableExtensions";
+
+    private NetworkDefaults() {}
+
+    /**
+     * Applies the settings. Call it first in {@code main}: the JDK reads each of them once.
+     *
+     * <ul>
+     *   <li>DNS results are not cached. The JDK keeps addresses for 30 s and failures for 10 s, so
+     *       a peer with a new IP address stays unreachable for that long. The system properties
+     *       {@code sun.net.inetaddr.ttl} and {@code sun.net.inetaddr.negative.ttl} (seconds) turn
+     *       caching back on.
+     *   <li>TLS servers ignore SNI. The JDK aborts the handshake for names such as {@code
+     *       stack_etcd1}, and no listener selects its certificate by name.
+     * </ul>
+     */
+    public static void apply() {
+        Security.setProperty(
+                "networkaddress.cache.ttl", System.getProperty("sun.net.inetaddr.ttl", "0"));
+        Security.setProperty(
+                "networkaddress.cache.negative.ttl",
+                System.getProperty("sun.net.inetaddr.negative.ttl", "0"));
+        String disabled = System.getProperty(DISABLED_EXTENSIONS, "").replace("\"", "");
+        System.setProperty(
+                DISABLED_EXTENSIONS, (disabled.isEmpty() ? "" : disabled + ",") + "server_name");
+    }
+}

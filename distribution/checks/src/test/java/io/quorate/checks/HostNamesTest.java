@@ -1,0 +1,175 @@
+package io.quorate.checks;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** Host names and DNS changes that Go handles and the JDK, by default, does not. */
+@Timeout(300)
+final class HostNamesTest {
+    @RegisterExtension static final Members SHARED = Members.perClass();
+    @RegisterExtension final Members members = Members.perTest();
+
+    private static Certificates keys;
+
+    private static synchronized Certificates keys() throws Exception {
+        if (keys == null) {
+            keys = new Certificates(SHARED.folder("keys"));
+            keys.issueForNames("member", "stack_etcd1", "stack_etcd2.example");
+        }
+        return keys;
+    }
+
+    /** The trust comes from SSL_CERT_FILE alone. */
+    @ParameterizedTest
+    @ValueSource(strings = {"tcp", "http2", "rafthttp"})
+    void clusterFormsOverTlsWithUnderscoresUpperCaseAndTrailingDot(String transport)
+            throws Exception {
+        Certificates ours = keys();
+        Path hosts = members.folder("dns").resolve("hosts");
+        Files.writeString(hosts, "127.0.0.1 stack_etcd1 stack_etcd2.example localhost\n");
+        Map<String, String> environment =
+                Map.of("QUORATE_JAVA_OPTS", hostsOption(hosts), "SSL_CERT_FILE", ours.ca());
+        Member a = members.create("a", Binaries.ours()).inCluster().secure();
+        Member b = members.create("b", Binaries.ours()).inCluster().secure();
+        String urlOfA = "https://stack_etcd1:" + a.peerPort();
+        String urlOfB = "https://STACK_etcd2.example.:" + b.peerPort();
+        List<CompletableFuture<String>> serving = List.of(a.serves(), b.serves());
+        for (Member member : List.of(a, b)) {
+            environment.forEach(member::with);
+            member.also("--name", member.name(), "--transport", transport)
+                    .also("--initial-cluster", "a=" + urlOfA + ",b=" + urlOfB)
+                    .also("--initial-advertise-peer-urls", member == a ? urlOfA : urlOfB)
+                    .also("--cert-file", ours.certificate("member"), "--key-file", ours.key("member"))
+                    .also("--peer-cert-file", ours.certificate("member"))
+                    .also("--peer-key-file", ours.key("member"), "--peer-client-cert-auth")
+                    .also("--enable-v2=" + transport.equals("tcp"))
+                    .launch();
+        }
+        a.await(serving.getFirst());
+        b.await(serving.getLast());
+        if (!transport.equals("tcp")) return;
+
+        String authority = "stack_etcd1:" + a.clientPort();
+        Exec.Outcome put =
+                Exec.run(
+                        List.of(
+                                Binaries.ownEtcdctl().toString(),
+                                "--endpoints=https://" + authority,
+                                "--dial-timeout=60s",
+                                "--command-timeout=60s",
+                                "put",
+                                "k",
+                                "v"),
+                        environment,
+                        "");
+        assertEquals("OK\n", put.out(), put::err);
+        // Like Go, curl sends the name in SNI and in the Host header.
+        for (String version : List.of("--http1.1", "--http2")) {
+            List<String> curl = new ArrayList<>(List.of("curl", "-fsS", version, "--noproxy", "*"));
+            curl.addAll(List.of("--cacert", ours.ca(), "--resolve", authority + ":127.0.0.1"));
+            for (String path : List.of("/version", "/metrics", "/v2/members")) {
+                curl.add("https://" + authority + path);
+            }
+            curl.add("--fail-early");
+            Exec.Outcome pages = Exec.run(curl, Map.of(), "");
+            assertEquals(0, pages.exit(), pages::err);
+            assertTrue(pages.out().contains(urlOfB), pages::out);
+        }
+    }
+
+    /** The gateway dials once per client connection, so a cached result would show at once. */
+    @Test
+    void gatewayResolvesTheEndpointForEachConnection() throws Exception {
+        Path hosts = members.folder("dns").resolve("hosts");
+        int port = Member.freePort();
+        int gatewayPort = Member.freePort();
+        Files.writeString(hosts, "127.0.0.2 etcd_1\n");
+        ProcessBuilder builder =
+                new ProcessBuilder(
+                        Binaries.ours().toString(),
+                        "gateway",
+                        "start",
+                        "--listen-addr=127.0.0.1:" + gatewayPort,
+                        "--endpoints=http://etcd_1:" + port);
+        builder.environment().put("QUORATE_JAVA_OPTS", hostsOption(hosts));
+        Process gateway = builder.redirectErrorStream(true).start();
+        try (ServerSocket before = listen("127.0.0.2", port);
+                ServerSocket after = listen("127.0.0.3", port)) {
+            assertTrue(gateway.inputReader().lines().anyMatch(l -> l.contains("ready to proxy")));
+            try (var _ = new Socket("127.0.0.1", gatewayPort)) {
+                before.accept().close();
+            }
+            Files.writeString(hosts, "127.0.0.3 etcd_1\n");
+            try (var _ = new Socket("127.0.0.1", gatewayPort)) {
+                after.accept().close();
+            }
+        } finally {
+            gateway.destroyForcibly().waitFor();
+        }
+    }
+
+    @Test
+    void memberDialsTheNewAddressOfAPeerAtTheNextAttempt() throws Exception {
+        Path hosts = members.folder("dns").resolve("hosts");
+        int port = Member.freePort();
+        Files.writeString(hosts, "127.0.0.2 etcd_b\n");
+        Member a = members.create("a", Binaries.ours()).inCluster();
+        a.with("QUORATE_JAVA_OPTS", hostsOption(hosts))
+                .also("--name", "a")
+                .also("--initial-cluster", "a=" + a.peerUrl() + ",b=http://etcd_b:" + port);
+        try (ServerSocket before = listen("127.0.0.2", port);
+                ServerSocket after = listen("127.0.0.3", port)) {
+            a.launch();
+            try (var _ = awaitTransport(before)) {
+                Files.writeString(hosts, "127.0.0.3 etcd_b\n");
+            }
+            awaitTransport(after).close();
+
+            before.setSoTimeout(1);
+            // One attempt may have timed out and been repeated while the file was written.
+            assertThrows(
+                    SocketTimeoutException.class,
+                    () -> {
+                        for (int i = 0; i < 2; i++) awaitTransport(before).close();
+                    });
+        }
+    }
+
+    /** Accepts the next connection that is not an HTTP request for the peer's version. */
+    private static Socket awaitTransport(ServerSocket listener) throws IOException {
+        while (true) {
+            Socket socket = listener.accept();
+            if (socket.getInputStream().read() != 'G') return socket;
+            socket.close();
+        }
+    }
+
+    private static ServerSocket listen(String address, int port) throws IOException {
+        ServerSocket listener = new ServerSocket(port, 100, InetAddress.ofLiteral(address));
+        listener.setSoTimeout(120_000);
+        return listener;
+    }
+
+    private static String hostsOption(Path hosts) {
+        return "-Djdk.net.hosts.file=" + hosts;
+    }
+}
