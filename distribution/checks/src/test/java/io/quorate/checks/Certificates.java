@@ -94,7 +94,15 @@ final class Certificates {
 
     private void issue(String name, String subject, String purposes, String usages, String hosts)
             throws Exception {
-        sign(name, subject, "-ext", "ku=" + usages, "-ext", "eku=" + purposes, "-ext", "san=" + hosts);
+        sign(
+                name,
+                subject,
+                "-ext",
+                "ku=" + usages,
+                "-ext",
+                "eku=" + purposes,
+                "-ext",
+                "san=" + hosts);
     }
 
     private void sign(String name, String subject, String... options) throws Exception {

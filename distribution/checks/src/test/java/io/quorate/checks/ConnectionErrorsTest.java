@@ -51,7 +51,9 @@ final class ConnectionErrorsTest {
         String port = ":" + member.clientPort();
         String https = "https://127.0.0.1" + port;
         String plain = "127.0.0.1:" + Member.freePort();
-        member.also("--listen-client-urls", https + ",https://127.0.0.2" + port + ",http://" + plain)
+        member.also(
+                        "--listen-client-urls",
+                        https + ",https://127.0.0.2" + port + ",http://" + plain)
                 .also("--cert-file", directory.resolve("cert").toString())
                 .also("--key-file", directory.resolve("key").toString())
                 .also("--client-cert-auth", "--trusted-ca-file", keys.ca())
@@ -82,7 +84,14 @@ final class ConnectionErrorsTest {
     private static void etcdctlPrintsTheCauseBeforeItsUsualLastLine(String endpoint) {
         String etcdctl = Binaries.ownEtcdctl().toString();
         List<String> command =
-                List.of(etcdctl, "--endpoints", endpoint, "--dial-timeout=60s", "--command-timeout=8s", "get", "k");
+                List.of(
+                        etcdctl,
+                        "--endpoints",
+                        endpoint,
+                        "--dial-timeout=60s",
+                        "--command-timeout=8s",
+                        "get",
+                        "k");
         Exec.Outcome outcome = Exec.run(command, Map.of(), "");
         List<String> lines = outcome.err().lines().toList();
 
@@ -91,7 +100,8 @@ final class ConnectionErrorsTest {
         assertTrue(
                 lines.getFirst().matches("etcdctl: connection to .*unknown authority.*--cacert.*"),
                 outcome::err);
-        assertTrue(lines.get(1).matches("\\{.*DeadlineExceeded.*unknown authority.*"), outcome::err);
+        assertTrue(
+                lines.get(1).matches("\\{.*DeadlineExceeded.*unknown authority.*"), outcome::err);
         assertEquals("Error: context deadline exceeded", lines.getLast());
     }
 

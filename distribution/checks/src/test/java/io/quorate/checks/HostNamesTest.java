@@ -58,7 +58,11 @@ final class HostNamesTest {
             member.also("--name", member.name(), "--transport", transport)
                     .also("--initial-cluster", "a=" + urlOfA + ",b=" + urlOfB)
                     .also("--initial-advertise-peer-urls", member == a ? urlOfA : urlOfB)
-                    .also("--cert-file", ours.certificate("member"), "--key-file", ours.key("member"))
+                    .also(
+                            "--cert-file",
+                            ours.certificate("member"),
+                            "--key-file",
+                            ours.key("member"))
                     .also("--peer-cert-file", ours.certificate("member"))
                     .also("--peer-key-file", ours.key("member"), "--peer-client-cert-auth")
                     .also("--enable-v2=" + transport.equals("tcp"))

@@ -1,6 +1,7 @@
 package io.quorate.gateway;
 
 import io.quorate.api.text.HostLookup;
+
 import jdk.net.ExtendedSocketOptions;
 
 import java.io.IOException;

@@ -29,7 +29,9 @@ record Remote(int priority, int weight, String host, int port) {
             boolean whole =
                     (url.path().isEmpty() || !url.scheme().isEmpty())
                             && url.splitsIntoHostAndPort();
-            if (whole && url.port().matches("\\d{1,5}") && Integer.parseInt(url.port()) <= PORT_MAX) {
+            if (whole
+                    && url.port().matches("\\d{1,5}")
+                    && Integer.parseInt(url.port()) <= PORT_MAX) {
                 return new Remote(0, 0, url.host(), Integer.parseInt(url.port()));
             }
         } catch (BadValue e) {

@@ -28,7 +28,8 @@ final class ConnectionFailures {
 
     /** Explains a failure to open the socket. */
     static ConnectionException ofDial(Endpoint endpoint, Exception e) {
-        Reason reason = e instanceof UnknownHostException ? Reason.UNKNOWN_HOST : Reason.UNREACHABLE;
+        Reason reason =
+                e instanceof UnknownHostException ? Reason.UNKNOWN_HOST : Reason.UNREACHABLE;
         return new ConnectionException(endpoint, reason, message(e), e);
     }
 

@@ -13,7 +13,8 @@ import javax.net.ssl.SSLContext;
  * renewed certificates are used without a restart.
  *
  * @param trustedCa certificates of the authorities that may have signed the server's; without it
- *     the system roots as Go finds them ({@code SSL_CERT_FILE}, {@code SSL_CERT_DIR}, the bundle of the operating system), or those of {@code javax.net.ssl.trustStore} if that is set
+ *     the system roots as Go finds them ({@code SSL_CERT_FILE}, {@code SSL_CERT_DIR}, the bundle of
+ *     the operating system), or those of {@code javax.net.ssl.trustStore} if that is set
  * @param certificate this client's certificate chain, for servers that ask for one
  * @param key its private key: PKCS #8, PKCS #1 or SEC 1, unencrypted
  * @param insecureSkipVerify accepts any server; for tests

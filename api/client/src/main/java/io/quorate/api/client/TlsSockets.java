@@ -22,8 +22,7 @@ final class TlsSockets {
      *
      * @throws ConnectionException also when the files cannot be used, naming the file
      */
-    static SSLSocket wrap(Socket socket, Endpoint endpoint, Optional<Tls> tls)
-            throws IOException {
+    static SSLSocket wrap(Socket socket, Endpoint endpoint, Optional<Tls> tls) throws IOException {
         SSLContext context;
         try {
             context = context(tls);
@@ -55,7 +54,10 @@ final class TlsSockets {
         if (!"h2".equals(secure.getApplicationProtocol())) {
             secure.close();
             throw new ConnectionException(
-                    endpoint, Reason.HANDSHAKE_FAILED, "the server does not speak HTTP/2 (no ALPN h2)", null);
+                    endpoint,
+                    Reason.HANDSHAKE_FAILED,
+                    "the server does not speak HTTP/2 (no ALPN h2)",
+                    null);
         }
         return secure;
     }

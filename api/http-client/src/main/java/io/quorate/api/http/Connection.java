@@ -1,5 +1,6 @@
 package io.quorate.api.http;
 
+import io.quorate.api.text.HostLookup;
 import io.quorate.api.text.MemberUrl;
 import io.quorate.api.tls.ChannelSocket;
 
@@ -43,6 +44,7 @@ import java.nio.channels.SocketChannel;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -160,16 +162,16 @@ final class Connection implements ModalCloseable {
 
     /** Tries all addresses of the host in turn, because a server may listen on only one of them. */
     private void connectTcp(MemberUrl server, long deadline) throws IOException {
-        InetAddress[] addresses = InetAddress.getAllByName(server.asciiHost());
+        List<InetAddress> addresses = HostLookup.addresses(server.host());
         IOException first = null;
-        for (int i = 0; i < addresses.length; i++) {
+        for (int i = 0; i < addresses.size(); i++) {
             use(SocketChannel.open().socket());
             try {
                 socket.setTcpNoDelay(true);
                 socket.setKeepAlive(true);
                 socket.connect(
-                        new InetSocketAddress(addresses[i], server.port()),
-                        connectMillis(deadline, addresses.length - i));
+                        new InetSocketAddress(addresses.get(i), server.port()),
+                        connectMillis(deadline, addresses.size() - i));
                 return;
             } catch (SocketException | SocketTimeoutException e) {
                 socket.close();

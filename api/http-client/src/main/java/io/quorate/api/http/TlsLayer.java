@@ -1,6 +1,7 @@
 package io.quorate.api.http;
 
 import io.quorate.api.tls.ClientContext;
+import io.quorate.api.tls.ServerNames;
 
 import java.io.IOException;
 import java.net.Socket;
@@ -8,6 +9,7 @@ import java.security.GeneralSecurityException;
 import java.util.Optional;
 
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 
@@ -53,6 +55,16 @@ public interface TlsLayer {
 
     /** Returns a layer that uses the given factory for every connection. */
     static TlsLayer of(SSLSocketFactory factory) {
-        return (socket, host, port) -> (SSLSocket) factory.createSocket(socket, host, port, true);
+        return (socket, host, port) -> {
+            SSLSocket secured = (SSLSocket) factory.createSocket(socket, host, port, true);
+            SSLParameters parameters = secured.getSSLParameters();
+            // The JDK omits SNI for a name without a dot or with an underscore; Go sends it.
+            // Port 0 is a Unix domain socket, whose file name need not be a host name.
+            if (parameters.getServerNames() == null && port != 0) {
+                parameters.setServerNames(ServerNames.of(host));
+                secured.setSSLParameters(parameters);
+            }
+            return secured;
+        };
     }
 }

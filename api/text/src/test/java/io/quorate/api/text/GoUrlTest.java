@@ -80,7 +80,8 @@ final class GoUrlTest {
                     new String(HexFormat.of().parseHex(lines.get(i)), StandardCharsets.UTF_8);
             String actual = describe(urls.get(i));
             if (!withoutDetail(expected).equals(withoutDetail(actual))) {
-                differences.add("%s%n  Go:   %s%n  ours: %s%n".formatted(urls.get(i), expected, actual));
+                differences.add(
+                        "%s%n  Go:   %s%n  ours: %s%n".formatted(urls.get(i), expected, actual));
             }
         }
         assertTrue(

@@ -43,6 +43,8 @@ class MemberUrlTest {
                 "http://a b:1 | parse \"http://a b:1\": invalid character \" \" in host name",
                 "http://a:1/ | URL must not contain a path: http://a:1/",
                 "http://a:1?x | URL must end after its port: http://a:1?x",
+                "unix:// | URL must name a socket file: unix://",
+                "unixs:/// | URL must name a socket file: unixs:///",
                 "http://a:65536 | URL port must be at most 65535: http://a:65536",
             },
             ignoreLeadingAndTrailingWhitespace = true)

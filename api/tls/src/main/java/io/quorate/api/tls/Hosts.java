@@ -108,7 +108,8 @@ final class Hosts {
         }
         String host = hosts.getLast();
         String commonName = CommonName.of(certificate).orElse("");
-        if (certificate.getExtensionValue(AlternativeNames.EXTENSION) == null && matches(commonName, host)) {
+        if (certificate.getExtensionValue(AlternativeNames.EXTENSION) == null
+                && matches(commonName, host)) {
             return Optional.of(
                     "x509: certificate relies on legacy Common Name field, use SANs instead");
         }

@@ -5,8 +5,6 @@ import io.quorate.api.text.GoUrl;
 
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.URI;
-import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Map;
@@ -76,17 +74,13 @@ record NameTree(int kind, byte[] value) {
     }
 
     private boolean holdsAddress(String text) {
-        try {
-            byte[] address = InetAddress.getByName(text).getAddress();
-            if (value.length != 2 * address.length) return false;
-            for (int i = 0; i < address.length; i++) {
-                int mask = value[address.length + i];
-                if ((address[i] & mask) != (value[i] & mask)) return false;
-            }
-            return true;
-        } catch (UnknownHostException e) {
-            return false;
+        byte[] address = Hosts.address(text).map(InetAddress::getAddress).orElse(new byte[0]);
+        if (value.length != 2 * address.length) return false;
+        for (int i = 0; i < address.length; i++) {
+            int mask = value[address.length + i];
+            if ((address[i] & mask) != (value[i] & mask)) return false;
         }
+        return true;
     }
 
     /** Whether a name with a star stands for one that is here, among others. */

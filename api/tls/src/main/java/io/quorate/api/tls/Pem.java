@@ -101,7 +101,8 @@ public final class Pem {
     }
 
     /**
-     * The first private key of a file: PKCS #8, PKCS #1 or SEC 1, unencrypted. As in Go, the content decides the format, and any label that ends in {@code PRIVATE KEY} is accepted.
+     * The first private key of a file: PKCS #8, PKCS #1 or SEC 1, unencrypted. As in Go, the
+     * content decides the format, and any label that ends in {@code PRIVATE KEY} is accepted.
      *
      * @throws IOException for a file that cannot be read or has none
      * @throws GeneralSecurityException for a key of an unknown kind
@@ -219,8 +220,8 @@ public final class Pem {
     }
 
     /**
-     * Splits a file like Go's {@code pem.Decode}: boundaries count only at the start of a line, so a
-     * block can be commented out, and malformed blocks are skipped.
+     * Splits a file like Go's {@code pem.Decode}: boundaries count only at the start of a line, so
+     * a block can be commented out, and malformed blocks are skipped.
      */
     private static List<Block> blocks(byte[] file) {
         String text = new String(file, StandardCharsets.ISO_8859_1);

@@ -127,8 +127,7 @@ public final class TlsContexts {
     public SSLParameters clientParameters() {
         SSLParameters parameters = range.parameters();
         // The JDK takes a certificate for this name as well as one for the host.
-        files.serverName()
-                .ifPresent(name -> parameters.setServerNames(ServerNames.of(name)));
+        files.serverName().ifPresent(name -> parameters.setServerNames(ServerNames.of(name)));
         return parameters;
     }
 

@@ -29,7 +29,8 @@ final class PemTest {
     private static final String CERTIFICATE = new Draft("a").bySelf().certificatePem();
 
     @ParameterizedTest
-    @ValueSource(strings = {"PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY", "ECDSA PRIVATE KEY"})
+    @ValueSource(
+            strings = {"PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY", "ECDSA PRIVATE KEY"})
     void keyFormatIsDetectedWhateverTheLabel(String label) throws Exception {
         byte[] pkcs1 = Der.field(RSA.getEncoded(), 4).orElseThrow();
         byte[] sec1 =
@@ -62,12 +63,16 @@ final class PemTest {
                         integers(d.mod(orders.get(0)), d.mod(orders.get(1)), q.modInverse(p)),
                         Der.sequence(
                                 Der.sequence(
-                                        integers(r, d.mod(orders.get(2)), p.multiply(q).modInverse(r)))));
+                                        integers(
+                                                r,
+                                                d.mod(orders.get(2)),
+                                                p.multiply(q).modInverse(r)))));
 
         Signature signature = Signature.getInstance("SHA256withRSA");
         signature.initSign(key(Pem.block("RSA PRIVATE KEY", pkcs1)));
         byte[] signed = signature.sign();
-        signature.initVerify(KeyFactory.getInstance("RSA").generatePublic(new RSAPublicKeySpec(n, e)));
+        signature.initVerify(
+                KeyFactory.getInstance("RSA").generatePublic(new RSAPublicKeySpec(n, e)));
         assertTrue(signature.verify(signed));
     }
 
@@ -75,7 +80,8 @@ final class PemTest {
     void encryptedAndUnknownKeysAreReportedAsSuch() {
         String legacy =
                 Pem.block("RSA PRIVATE KEY", new byte[32])
-                        .replaceFirst("\n", "\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,00\n\n");
+                        .replaceFirst(
+                                "\n", "\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,00\n\n");
         for (String file : List.of(legacy, Pem.block("ENCRYPTED PRIVATE KEY", new byte[32]))) {
             assertEquals(
                     "key is encrypted; decrypt it with openssl pkey",

@@ -34,7 +34,8 @@ final class SystemRootsTest {
 
     @Test
     void certFileReplacesOnlyTheBundles() throws Exception {
-        assertEquals(List.of("file", "certs/a", "first"), roots(Map.of("SSL_CERT_FILE", at("file"))));
+        assertEquals(
+                List.of("file", "certs/a", "first"), roots(Map.of("SSL_CERT_FILE", at("file"))));
     }
 
     @Test
@@ -47,7 +48,8 @@ final class SystemRootsTest {
     @Test
     void variablesThatNameNothingTrustNothing() throws Exception {
         assertEquals(
-                List.of(), roots(Map.of("SSL_CERT_FILE", at("missing"), "SSL_CERT_DIR", at("missing"))));
+                List.of(),
+                roots(Map.of("SSL_CERT_FILE", at("missing"), "SSL_CERT_DIR", at("missing"))));
     }
 
     @Test

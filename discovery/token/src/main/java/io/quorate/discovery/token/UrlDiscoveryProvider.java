@@ -68,7 +68,8 @@ public final class UrlDiscoveryProvider extends MeetingProvider {
     }
 
     /**
-     * @param certificates file of those that may have signed the server's; empty for the system roots
+     * @param certificates file of those that may have signed the server's; empty for the system
+     *     roots
      */
     private static TlsLayer trust(String certificates) {
         Optional<Path> file =

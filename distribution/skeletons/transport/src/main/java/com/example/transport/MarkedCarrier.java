@@ -44,7 +44,8 @@ record MarkedCarrier(int dscp) implements Carrier {
     }
 
     @Override
-    public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url) throws IOException {
+    public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url)
+            throws IOException {
         return marked(raw, in, out);
     }
 

@@ -1,6 +1,5 @@
 package io.quorate.spi.transport;
 
-import java.net.URI;
 import java.util.List;
 
 /**

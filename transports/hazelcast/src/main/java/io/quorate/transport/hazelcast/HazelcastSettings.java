@@ -7,9 +7,10 @@ import com.hazelcast.config.JoinConfig;
 import com.hazelcast.config.NetworkConfig;
 import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
-import io.quorate.api.text.BadValue;
-import io.quorate.api.text.MemberUrl;
 
+import io.quorate.api.text.BadValue;
+import io.quorate.api.text.HostLookup;
+import io.quorate.api.text.MemberUrl;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.TransportException;
 
@@ -126,7 +127,7 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
 
     private static InetAddress resolve(MemberUrl own) {
         try {
-            InetAddress host = InetAddress.getByName(own.host());
+            InetAddress host = HostLookup.addresses(own.host()).getFirst();
             if (!host.isAnyLocalAddress()) return host;
         } catch (UnknownHostException e) {
             throw new TransportException(

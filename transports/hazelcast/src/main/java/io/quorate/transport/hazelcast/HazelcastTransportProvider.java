@@ -1,8 +1,8 @@
 package io.quorate.transport.hazelcast;
 
 import com.hazelcast.core.HazelcastInstance;
-import io.quorate.api.text.MemberUrl;
 
+import io.quorate.api.text.MemberUrl;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportEnv;

@@ -59,7 +59,8 @@ final class TopicCarrier implements Carrier {
     }
 
     @Override
-    public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url) throws IOException {
+    public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url)
+            throws IOException {
         out.write(HEAD);
         return new SocketPipe(raw, in, out);
     }

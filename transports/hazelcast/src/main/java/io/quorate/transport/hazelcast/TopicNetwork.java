@@ -8,6 +8,7 @@ import com.hazelcast.cluster.MembershipListener;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.topic.ITopic;
 import com.hazelcast.topic.Message;
+
 import io.quorate.api.text.IpLiteral;
 
 import java.io.IOException;
@@ -55,7 +56,10 @@ final class TopicNetwork implements AutoCloseable {
     static String address(String host, int port) {
         String name = host.toLowerCase(Locale.ROOT);
         if (name.equals("localhost")) name = "127.0.0.1";
-        name = IpLiteral.parse(IpLiteral.withoutZone(name)).map(InetAddress::getHostAddress).orElse(name);
+        name =
+                IpLiteral.parse(IpLiteral.withoutZone(name))
+                        .map(InetAddress::getHostAddress)
+                        .orElse(name);
         return name + ":" + port;
     }
 

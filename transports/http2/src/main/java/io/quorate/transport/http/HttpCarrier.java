@@ -187,7 +187,8 @@ final class HttpCarrier implements Carrier {
     // ---- whom we connect to
 
     @Override
-    public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url) throws IOException {
+    public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url)
+            throws IOException {
         GrpcClientConnection connection =
                 new GrpcClientConnection(
                         new SocketSink(raw, out),

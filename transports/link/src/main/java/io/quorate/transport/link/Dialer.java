@@ -74,7 +74,8 @@ final class Dialer {
     }
 
     /** Tries the addresses of the host in turn: a peer may listen at one of them only. */
-    private Socket connectToHost(MemberUrl url, boolean withChannel, int timeout) throws IOException {
+    private Socket connectToHost(MemberUrl url, boolean withChannel, int timeout)
+            throws IOException {
         IOException first = null;
         for (InetSocketAddress address : addresses(url)) {
             Socket socket = withChannel ? SocketChannel.open().socket() : carrier.socket(url);
@@ -101,7 +102,8 @@ final class Dialer {
         }
     }
 
-    private Connection welcomed(Socket raw, Socket secured, Peer peer, MemberUrl url, Hello.Lane lane)
+    private Connection welcomed(
+            Socket raw, Socket secured, Peer peer, MemberUrl url, Hello.Lane lane)
             throws IOException {
         try {
             Connection connection =

@@ -28,7 +28,8 @@ public final class PeerTls {
     private PeerTls() {}
 
     /** Shakes hands with the peer if its URL asks for TLS; else returns the socket as it is. */
-    public static Socket connect(TransportEnv env, Socket raw, MemberUrl url, List<String> protocols)
+    public static Socket connect(
+            TransportEnv env, Socket raw, MemberUrl url, List<String> protocols)
             throws IOException {
         if (!url.secure()) return raw;
         String host = url.serverName();

@@ -69,7 +69,8 @@ final class Connection implements Closeable {
         throw first;
     }
 
-    private static Connection dial(Local local, MemberUrl url, InetAddress address) throws IOException {
+    private static Connection dial(Local local, MemberUrl url, InetAddress address)
+            throws IOException {
         Duration timeout = local.settings().connectTimeout();
         Socket raw = new Socket();
         try (var _ = local.deadlines().closing(raw, timeout.multipliedBy(2))) {

@@ -104,7 +104,8 @@ final class Greeting {
      *
      * @throws Refused when one of the two does not want to talk to the other
      */
-    static void requireWelcome(Local local, Head answer, Body body, MemberUrl url) throws IOException {
+    static void requireWelcome(Local local, Head answer, Body body, MemberUrl url)
+            throws IOException {
         if (answer.field(CLUSTER).isEmpty()) {
             throw new Refused(
                     Refusal.OTHER_TRANSPORT,

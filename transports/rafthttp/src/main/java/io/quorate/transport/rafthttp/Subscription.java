@@ -34,7 +34,12 @@ final class Subscription implements Runnable {
      * @param welcome hears of each attempt: at which URL the peer lets this member in, if it does
      */
     Subscription(
-            Local local, Peer peer, List<MemberUrl> urls, Lane lane, Redialer dialer, Consumer<Optional<MemberUrl>> welcome) {
+            Local local,
+            Peer peer,
+            List<MemberUrl> urls,
+            Lane lane,
+            Redialer dialer,
+            Consumer<Optional<MemberUrl>> welcome) {
         this.local = local;
         this.peer = peer;
         this.urls = urls;

@@ -54,8 +54,7 @@ final class ProtocolTest {
 
     ProtocolTest() throws IOException {
         etcd.setSoTimeout(60_000);
-        transport.put(
-                new Peer(0xb2, List.of("http://localhost:" + etcd.getLocalPort())));
+        transport.put(new Peer(0xb2, List.of("http://localhost:" + etcd.getLocalPort())));
     }
 
     @AfterEach
