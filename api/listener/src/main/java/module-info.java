@@ -8,13 +8,10 @@ module io.quorate.api.listener {
     requires io.helidon.common.context;
     requires io.helidon.common.socket;
     requires io.helidon.common.task;
-    requires io.helidon.common.tls;
     requires io.helidon.http;
     requires io.helidon.http.encoding;
     requires io.helidon.http.media;
     requires jdk.management;
 
     exports io.quorate.api.listener;
-
-    uses io.helidon.webserver.spi.ServerConnectionSelectorProvider;
 }

@@ -7,6 +7,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -37,6 +40,15 @@ final class TlsTransferTest {
         etcdctl("", "user", "grant-role", "root", "root");
         etcdctl("", "auth", "enable");
         assertRoundTrip();
+        assertNoReverseLookup();
+    }
+
+    /** A reverse DNS lookup would delay every handshake; here it would log "localhost". */
+    private void assertNoReverseLookup() throws IOException {
+        try (Socket plain = new Socket("127.0.0.1", member.clientPort())) {
+            plain.getOutputStream().write("GET / HTTP/1.1\r\n".getBytes(StandardCharsets.US_ASCII));
+            member.awaitLog("\"remote-addr\":\"127.0.0.1:" + plain.getLocalPort() + '"');
+        }
     }
 
     /** The JDK updates its keys every 128 GiB by default; this member does every 128 KiB. */

@@ -1,6 +1,5 @@
 package io.quorate.api.listener;
 
-import io.helidon.common.tls.Tls;
 import io.helidon.webserver.WebServer;
 import io.helidon.webserver.WebServerConfig;
 import io.helidon.webserver.http.HttpRouting;
@@ -124,17 +123,17 @@ public final class Listener implements AutoCloseable {
             Consumer<WebServerConfig.Builder> more) {
         HeadTimeout heads = new HeadTimeout(readHead);
         WebServerConfig.Builder config = builder(routing);
-        if (calls.isPresent()) {
-            config.addConnectionSelector(new HttpSelector(calls.get(), heads));
-        } else {
-            config.protocolsDiscoverServices(false).addConnectionSelector(new RejectingSelector());
-        }
+        calls.ifPresent(served -> config.addConnectionSelector(new HttpSelector(served, heads)));
         more.accept(config);
+        ProtocolSelector.install(
+                config,
+                url.secure() ? Optional.of(context(tls)) : Optional.empty(),
+                url.local() ? url.file().toString() : url.hostPort());
         try {
             if (url.local()) {
-                config = bindFile(config, url, tls);
+                bindFile(config, url);
             } else {
-                bindPort(config, url, tls, reusePort);
+                bindPort(config, url, reusePort);
             }
             return new Listener(url, started(config, url, reusePort), heads);
         } catch (IOException e) {
@@ -147,32 +146,19 @@ public final class Listener implements AutoCloseable {
         }
     }
 
-    private static WebServerConfig.Builder bindFile(
-            WebServerConfig.Builder config, MemberUrl url, Optional<TlsContexts> tls)
-            throws IOException {
+    private static void bindFile(WebServerConfig.Builder config, MemberUrl url) throws IOException {
         Files.deleteIfExists(url.file());
         config.bindAddress(UnixDomainSocketAddress.of(url.file()));
-        return url.secure()
-                ? SecureSelector.inFrontOf(
-                        config.buildPrototype(), context(tls), url.file().toString())
-                : config;
     }
 
     private static SSLContext context(Optional<TlsContexts> tls) {
         return tls.orElseThrow().listener("rejected connection on client endpoint");
     }
 
-    private static void bindPort(
-            WebServerConfig.Builder config,
-            MemberUrl url,
-            Optional<TlsContexts> tls,
-            boolean reusePort) {
+    private static void bindPort(WebServerConfig.Builder config, MemberUrl url, boolean reusePort) {
         InetSocketAddress address = url.address();
         config.address(address.getAddress()).port(address.getPort());
         if (reusePort) config.putListenerSocketOption(StandardSocketOptions.SO_REUSEPORT, true);
-        if (url.secure()) {
-            config.tls(Tls.builder().sslContext(context(tls)).build());
-        }
     }
 
     private static WebServer started(

@@ -60,7 +60,7 @@ final class PageCall extends ForwardingContext implements HttpCall {
         }
         text.append(" HTTP/1.1\r\n");
         request.headers((name, value) -> {
-            // With Expect, Helidon may respond without the body and parse it as the next request.
+            // Expect concerns the client's connection, and interim responses are not forwarded.
             if (!name.equals("expect")) text.append(name).append(": ").append(value).append("\r\n");
         });
         if (chunked) {

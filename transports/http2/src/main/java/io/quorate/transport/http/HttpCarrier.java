@@ -31,7 +31,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 
@@ -64,7 +64,9 @@ final class HttpCarrier implements Carrier {
                     .setFullMethodName(PATH)
                     .build();
 
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    /** Never rejects a task: connections still cancel their calls after {@link #close}. */
+    private final Executor threads = Thread::startVirtualThread;
+
     private final ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(
                     Thread.ofPlatform().daemon().name("peer-http2-timer").factory());
@@ -109,7 +111,6 @@ final class HttpCarrier implements Carrier {
     public void close() {
         server.stopNow();
         timer.shutdownNow();
-        threads.shutdown();
     }
 
     // ---- connections to us

@@ -11,44 +11,56 @@ import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.spi.ServerConnection;
 
 import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
 
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 
-/** One connection of a {@link SecureSelector}; the thread of its socket does it all. */
-final class SecureConnection implements ServerConnection, InterruptableTask<Void> {
+/** One connection of a {@link ProtocolSelector}; the thread of its socket does it all. */
+final class AcceptedConnection implements ServerConnection, InterruptableTask<Void> {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
-    private final SecureSelector selector;
+    private final ProtocolSelector selector;
     private final ConnectionContext plain;
     private final long openedNanos = System.nanoTime();
     private volatile ServerConnection inside;
 
-    SecureConnection(SecureSelector selector, ConnectionContext plain) {
+    AcceptedConnection(ProtocolSelector selector, ConnectionContext plain) {
         this.selector = selector;
         this.plain = plain;
     }
 
     @Override
     public void handle(Limit limit) throws InterruptedException {
-        HelidonSocket secure = secured();
+        if (selector.tls().isEmpty()) {
+            serve(plain, limit);
+            return;
+        }
+        HelidonSocket secure = secured(selector.tls().get());
         try {
-            SecureContext context = new SecureContext(plain, secure);
-            // The first read shakes hands.
-            ServerConnection served = selector.choose(context.dataReader()).connection(context);
-            inside = served;
-            served.handle(limit);
+            serve(new SecureContext(plain, secure), limit);
         } finally {
             close(secure);
         }
     }
 
-    private HelidonSocket secured() {
+    private void serve(ConnectionContext context, Limit limit) throws InterruptedException {
+        ServerConnection served = selector.choose(context.dataReader()).connection(context);
+        inside = served;
+        served.handle(limit);
+    }
+
+    private HelidonSocket secured(SSLContext tls) {
         HelidonSocket socket = plain.serverSocket();
         SSLEngine engine;
         try {
-            engine = selector.tls().createSSLEngine(selector.file(), -1);
+            engine =
+                    plain.remotePeer().address() instanceof InetSocketAddress client
+                            ? tls.createSSLEngine(
+                                    client.getAddress().getHostAddress(), client.getPort())
+                            : tls.createSSLEngine(selector.address(), -1);
         } catch (UncheckedIOException e) {
             // Which has been logged.
             throw new CloseConnectionException("no certificate to show", e);
