@@ -69,17 +69,20 @@ class WalHeadTest {
     @Test
     void appendAfterAFailedSegmentSwitchSurvivesARestart() {
         AtomicBoolean full = new AtomicBoolean();
-        try (RaftLog log = open(failingAfterWrites(full))) {
-            append(log, 10);
+        StorageTesting env = StorageTesting.env(DIRECTORY).on(failingAfterWrites(full));
+        // Each large entry needs a segment. The failed one has the full size, so it is kept.
+        try (RaftLog log = new FileStorageProvider().openLog(env.with("segment-bytes", "64KiB"))) {
+            append(log, 40_000);
+            append(log, 40_000);
             full.set(true);
-            Exception failed = assertThrows(CompletionException.class, () -> append(log, 2 << 20));
+            Exception failed = assertThrows(CompletionException.class, () -> append(log, 40_000));
             assertInstanceOf(StorageException.NoSpace.class, failed.getCause());
             full.set(false);
             append(log, 10);
         }
         try (RaftLog log = open(disk)) {
-            assertEquals(2, log.lastIndex());
-            assertEquals(10, log.read(2, 3, Long.MAX_VALUE).getFirst().data().length);
+            assertEquals(3, log.lastIndex());
+            assertEquals(10, log.read(3, 4, Long.MAX_VALUE).getFirst().data().length);
         }
     }
 
