@@ -294,7 +294,7 @@ final class ApplyLoop implements Loop {
         authentication.replaced();
         applied = state.applied();
         authentication.reached(applied.index());
-        observer.replaced(state.clusterVersion());
+        observer.replaced(state);
         raft.accept(new Event.Installed(applied));
     }
 

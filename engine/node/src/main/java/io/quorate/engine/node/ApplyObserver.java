@@ -15,13 +15,13 @@ import io.quorate.engine.state.EtcdException;
 import io.quorate.engine.state.KvHash;
 import io.quorate.engine.state.Member;
 import io.quorate.engine.state.Result;
+import io.quorate.engine.state.StateMachine;
 import io.quorate.spi.storage.Identity;
 
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Counts and logs what is applied. Apply thread only. */
@@ -101,8 +101,9 @@ final class ApplyObserver {
     }
 
     /** The whole state was replaced by that of another member. */
-    void replaced(Optional<String> version) {
-        version.filter(now -> !now.equals(clusterVersion)).ifPresent(this::changed);
+    void replaced(StateMachine state) {
+        metrics.load(identity.memberId(), state);
+        state.clusterVersion().filter(now -> !now.equals(clusterVersion)).ifPresent(this::changed);
     }
 
     void refused(Command command, long nanos) {

@@ -30,6 +30,7 @@ import io.quorate.engine.state.Alarm;
 import io.quorate.engine.state.Command;
 import io.quorate.engine.state.EtcdError;
 import io.quorate.engine.state.EtcdPeers;
+import io.quorate.engine.state.Member;
 import io.quorate.engine.state.Result;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateOptions;
@@ -79,6 +80,7 @@ final class Assembly {
     final StateStore store;
     final StateMachine state;
     final Identity identity;
+    final List<Member> firstPeers;
     final NodeMetrics metrics;
     final Shutdown shutdown;
     final DiskSpace disk;
@@ -148,6 +150,7 @@ final class Assembly {
         var bootstrap = Bootstrap.of(config, cluster, log, state);
         rules.beginNew();
         this.identity = bootstrap.identity();
+        this.firstPeers = bootstrap.firstPeers();
         long memberId = identity.memberId();
         Duration timeout = config.requestTimeout();
 
@@ -210,7 +213,7 @@ final class Assembly {
                         state.tree(),
                         this::leading,
                         runtime.wallClock(),
-                        command -> proposer.propose(command, state.auth().root()));
+                        command -> proposer.propose(command, term()));
         this.lessor = lessor();
         this.authentication =
                 new Authentication(
@@ -267,7 +270,7 @@ final class Assembly {
 
     /** The first sync point for tokens: a member that serves clients accepts new ones. */
     private CompletableFuture<Result> publish(Command attributes) {
-        return authentication.sync(() -> proposer.propose(attributes));
+        return authentication.sync(() -> proposer.proposeIdempotent(attributes));
     }
 
     private boolean leading() {
@@ -278,8 +281,12 @@ final class Assembly {
         return raft.view().leader();
     }
 
+    private long term() {
+        return raft.view().term();
+    }
+
     private CompletableFuture<?> raise(Alarm alarm) {
-        return proposer.propose(new Command.RaiseAlarm(alarm));
+        return proposer.proposeIdempotent(new Command.RaiseAlarm(alarm));
     }
 
     private void retryCommit() {
@@ -314,7 +321,8 @@ final class Assembly {
                 others,
                 new TreeCheck(identity.memberId(), state.tree(), trees, linearizablePoint),
                 guilty ->
-                        proposer.propose(new Command.RaiseAlarm(new Alarm(guilty, Alarm.CORRUPT))));
+                        proposer.proposeIdempotent(
+                                new Command.RaiseAlarm(new Alarm(guilty, Alarm.CORRUPT))));
     }
 
     private Lessor lessor() {
@@ -453,6 +461,7 @@ final class Assembly {
                 new ReadIndexQueue(metrics, firstRound),
                 pending,
                 new HeldProposals(config.electionTicks()),
+                new ProposalRetries(config.electionTicks()),
                 metrics,
                 snapshots,
                 peers.<PeerSender>map(way -> way).orElse(PeerSender.NOBODY),

@@ -5,7 +5,6 @@ import static java.lang.System.Logger.Level.INFO;
 import io.quorate.api.http.Request;
 import io.quorate.api.text.LogFields;
 import io.quorate.engine.metrics.MetricRegistry;
-import io.quorate.engine.node.members.Bootstrap;
 import io.quorate.engine.node.upkeep.Chores;
 import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.state.Alarm;
@@ -124,6 +123,7 @@ public final class Node implements AutoCloseable {
 
     private void tick() {
         parts.raft.tick();
+        parts.peers.ifPresent(Peers::tick);
         parts.leases.tick();
         parts.treeExpiry.tick();
         parts.authentication.tick();
@@ -147,19 +147,20 @@ public final class Node implements AutoCloseable {
                         Long.toHexString(parts.identity.clusterId()),
                         "cluster-version",
                         agreed.isEmpty() ? "to_be_decided" : Version.majorMinor(agreed)));
-        // Before the apply thread adds the founders one by one.
-        List<Member> members = Bootstrap.firstPeers(config, cluster, parts.state);
+        List<Member> members = parts.firstPeers;
+        // Before the loops run, or this would overwrite what they have applied meanwhile.
+        parts.peers.ifPresent(way -> way.keep(members));
         Workers workers = runtime.workers();
         applyWorker = workers.start("apply-" + memberHex(), parts.apply);
         raftWorker = workers.start("raft-" + memberHex(), parts.raft);
         lessorWorker = workers.start("lessor-" + memberHex(), parts.lessor);
-        parts.peers.ifPresent(way -> way.keep(members));
         if (parts.state.isRemovedMember(parts.identity.memberId())) {
             parts.shutdown.removed();
         } else {
             parts.publication.begin();
+            // A state that was never flushed lists no members yet.
             headStart =
-                    members.size() > 1 ? parts.peers.flatMap(this::headStart) : Optional.empty();
+                    members.size() != 1 ? parts.peers.flatMap(this::headStart) : Optional.empty();
         }
     }
 

@@ -6,9 +6,12 @@ import io.quorate.engine.metrics.Histogram;
 import io.quorate.engine.metrics.MetricRegistry;
 import io.quorate.engine.node.leases.LeaseMetrics;
 import io.quorate.engine.state.Alarm;
+import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.WatchHub;
 
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -24,7 +27,6 @@ final class NodeMetrics {
 
     final Gauge hasLeader;
     final Gauge isLeader;
-    final Gauge isLearner;
     final Counter leaderChanges;
     final Counter proposalsFailed;
     final Counter slowApplies;
@@ -50,6 +52,7 @@ final class NodeMetrics {
     final Histogram indexCompactionPause;
 
     private final MetricRegistry registry;
+    private final Set<Gauge> stateGauges = ConcurrentHashMap.newKeySet();
     private final Map<String, Histogram> applyDurations = new ConcurrentHashMap<>();
     private final Map<String, Histogram> requestDurations = new ConcurrentHashMap<>();
 
@@ -63,10 +66,6 @@ final class NodeMetrics {
                 registry.gauge(
                         "etcd_server_is_leader",
                         "Whether or not this member is a leader. 1 if is, 0 otherwise.");
-        isLearner =
-                registry.gauge(
-                        "etcd_server_is_learner",
-                        "Whether or not this member is a learner. 1 if is, 0 otherwise.");
         leaderChanges =
                 registry.counter(
                         "etcd_server_leader_changes_seen_total",
@@ -197,6 +196,10 @@ final class NodeMetrics {
                 "server_id",
                 Long.toHexString(first.memberId()));
         registry.gauge(
+                "etcd_server_is_learner",
+                "Whether or not this member is a learner. 1 if is, 0 otherwise.",
+                () -> node.isLearner() ? 1 : 0);
+        registry.gauge(
                 "etcd_server_proposals_committed_total",
                 "The total number of consensus proposals committed.",
                 () -> node.committedIndex());
@@ -224,8 +227,7 @@ final class NodeMetrics {
                 "etcd_debugging_auth_revision",
                 "The current revision of auth store.",
                 () -> node.state().auth().revision());
-        first.members().forEach(member -> knownPeer(first.memberId(), member.id()).set(1));
-        node.state().alarms().forEach(alarm -> alarm(alarm).set(1));
+        load(first.memberId(), node.state());
         registry.gauge(
                 "etcd_debugging_mvcc_current_revision",
                 "The current revision of store.",
@@ -235,6 +237,23 @@ final class NodeMetrics {
                 "The revision of the last compaction in store.",
                 () -> node.state().compactRevision());
         observe(node.state().watches());
+    }
+
+    /**
+     * Sets the gauges that otherwise follow applied entries from a whole state: at start, and after
+     * a snapshot was installed. Not concurrently with the apply thread.
+     */
+    void load(long localId, StateMachine state) {
+        Set<Gauge> raised = new HashSet<>();
+        state.members().forEach(member -> raised.add(knownPeer(localId, member.id())));
+        state.alarms().forEach(alarm -> raised.add(alarm(alarm)));
+        stateGauges.forEach(gauge -> gauge.set(raised.contains(gauge) ? 1 : 0));
+    }
+
+    private Gauge stateGauge(String name, String help, String... labels) {
+        Gauge gauge = registry.gauge(name, help, labels);
+        stateGauges.add(gauge);
+        return gauge;
     }
 
     private void observe(WatchHub watches) {
@@ -281,7 +300,7 @@ final class NodeMetrics {
     }
 
     Gauge alarm(Alarm alarm) {
-        return registry.gauge(
+        return stateGauge(
                 "etcd_debugging_server_alarms",
                 "Alarms for every member in cluster. 1 for 'server_id' label with current ID. 2 for"
                         + " 'alarm_type' label with type of this alarm",
@@ -293,7 +312,7 @@ final class NodeMetrics {
 
     /** 1 for a member, 0 for one that was removed (ME-26). */
     Gauge knownPeer(long local, long remote) {
-        return registry.gauge(
+        return stateGauge(
                 "etcd_network_known_peers",
                 "The current number of known peers.",
                 "Local",

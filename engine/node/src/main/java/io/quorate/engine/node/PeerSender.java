@@ -17,6 +17,11 @@ interface PeerSender {
                 public void flush() {}
 
                 @Override
+                public boolean isConnected(long memberId) {
+                    return false;
+                }
+
+                @Override
                 public void sendSnapshot(Message message, ReadView view) {
                     throw new AssertionError("a single member has no peer for a snapshot");
                 }
@@ -27,6 +32,9 @@ interface PeerSender {
 
     /** Sends what there is for each member at once. */
     void flush();
+
+    /** Tests whether the transport can deliver messages to a member now. */
+    boolean isConnected(long memberId);
 
     /**
      * Sends a snapshot; an {@link Event.SnapshotSent} follows in any case.

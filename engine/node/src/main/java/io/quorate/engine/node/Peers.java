@@ -24,6 +24,7 @@ import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,6 +49,9 @@ final class Peers implements PeerSender, AutoCloseable {
     /** Ids in {@link #logged}. Whatever reaches the peer port can name any number of them. */
     private static final int LOGGED_MAX = 256;
 
+    /** Ticks between two checks for peers whose recorded URLs may be stale. */
+    private static final int STALE_URL_TICKS = 20;
+
     private final Identity identity;
     private final StateMachine state;
     private final Consumer<Event> raft;
@@ -64,6 +68,10 @@ final class Peers implements PeerSender, AutoCloseable {
 
     // Guarded by this: the peers that the transport has.
     private final Map<Long, Peer> known = new HashMap<>();
+    // Guarded by this: the members as last recorded, and as they described themselves when dialing.
+    private final Map<Long, Peer> recorded = new HashMap<>();
+    private final Map<Long, Peer> announced = new HashMap<>();
+    private int ticks;
     private final Semaphore receiving = new Semaphore(1);
     // What was logged of a peer last, so that a refusal at each attempt is one line.
     private final Map<Long, String> logged = new ConcurrentHashMap<>();
@@ -111,6 +119,8 @@ final class Peers implements PeerSender, AutoCloseable {
                 wanted.put(member.id(), new Peer(member.id(), member.peerUrls()));
             }
         }
+        recorded.clear();
+        recorded.putAll(wanted);
         // A stranger that wrote to this member stays until it is known to be removed.
         known.forEach((id, peer) -> {
             if (!state.isRemovedMember(id)) {
@@ -119,6 +129,23 @@ final class Peers implements PeerSender, AutoCloseable {
         });
         known.keySet().stream().filter(id -> !wanted.containsKey(id)).toList().forEach(this::drop);
         wanted.values().forEach(this::put);
+    }
+
+    /**
+     * Adds the URLs that a disconnected peer has announced to those that are dialed.
+     *
+     * <p>The state lags behind the cluster after a restart or during a join, so it may record a URL
+     * that the peer has since left. This member could then never respond to that peer, and never
+     * receive the entry that updates the URL.
+     */
+    synchronized void tick() {
+        if (++ticks % STALE_URL_TICKS != 0) return;
+        announced.forEach((id, peer) -> {
+            if (isConnected(id) || known.get(id).urls().containsAll(peer.urls())) return;
+            var urls = new LinkedHashSet<>(recorded.getOrDefault(id, peer).urls());
+            urls.addAll(peer.urls());
+            put(new Peer(id, List.copyOf(urls)));
+        });
     }
 
     private synchronized void put(Peer peer) {
@@ -142,6 +169,7 @@ final class Peers implements PeerSender, AutoCloseable {
 
     private void drop(long id) {
         known.remove(id);
+        announced.remove(id);
         transport.remove(id);
         LOG.log(
                 INFO,
@@ -215,6 +243,11 @@ final class Peers implements PeerSender, AutoCloseable {
         return transport.connectedSince(id);
     }
 
+    @Override
+    public boolean isConnected(long memberId) {
+        return connectedSince(memberId).isPresent();
+    }
+
     AppendStatistics appends() {
         return appends;
     }
@@ -244,6 +277,7 @@ final class Peers implements PeerSender, AutoCloseable {
                 if (!known.containsKey(from.memberId())) {
                     put(from);
                 }
+                announced.put(from.memberId(), from);
             }
             return Optional.empty();
         }

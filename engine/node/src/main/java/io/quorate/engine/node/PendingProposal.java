@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
  * @param deadline when to give up, by the monotonic clock
  * @param term the only term in which it may be proposed, and by this member as its leader; 0 for
  *     any
+ * @param idempotent whether it may be applied more than once; see {@link ProposalRetries}
  * @param outcome completes once
  */
 record PendingProposal(
@@ -25,4 +26,5 @@ record PendingProposal(
         byte[] data,
         long deadline,
         long term,
+        boolean idempotent,
         CompletableFuture<Result> outcome) {}

@@ -89,6 +89,18 @@ final class PendingProposals {
         }
     }
 
+    /**
+     * Fails the proposals that are bound to a term before that of the last applied entry. They can
+     * no longer appear in the log, though a snapshot may have contained them.
+     */
+    void expireTermsBefore(long appliedTerm) {
+        for (PendingProposal proposal : byId.values()) {
+            if (proposal.term() != 0 && proposal.term() < appliedTerm) {
+                fail(proposal, EtcdError.TIMEOUT_LEADER_FAILURE);
+            }
+        }
+    }
+
     /** Fails all, and each one that comes later. */
     void close() {
         closed = true;

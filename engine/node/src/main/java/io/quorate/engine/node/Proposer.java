@@ -96,15 +96,24 @@ final class Proposer {
 
     /** As {@link Node#propose(Command, Caller)}. */
     CompletableFuture<Result> propose(Command command, Caller caller) {
-        return propose(command, caller, ANY_TERM);
+        return propose(command, caller, ANY_TERM, false);
     }
 
     /** As {@link Node#propose(Command, long)}. */
     CompletableFuture<Result> propose(Command command, long term) {
-        return propose(command, state.auth().root(), term);
+        return propose(command, state.auth().root(), term, false);
     }
 
-    private CompletableFuture<Result> propose(Command command, Caller caller, long term) {
+    /**
+     * Proposes a command of the member itself that may be applied more than once. It is submitted
+     * again when it may have been lost; see {@link ProposalRetries}.
+     */
+    CompletableFuture<Result> proposeIdempotent(Command command) {
+        return propose(command, Caller.NOBODY, ANY_TERM, true);
+    }
+
+    private CompletableFuture<Result> propose(
+            Command command, Caller caller, long term, boolean idempotent) {
         if (stopped.getAsBoolean()) {
             return CompletableFuture.failedFuture(EtcdError.STOPPED.exception());
         }
@@ -121,12 +130,13 @@ final class Proposer {
             return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         return state.rules().amongEtcd()
-                ? postAmongEtcd(command, caller, term)
-                : post(command, caller, term);
+                ? postAmongEtcd(command, caller, term, idempotent)
+                : post(command, caller, term, idempotent);
     }
 
     /** Nothing goes into the log that etcd would apply to another effect, or not at all. */
-    private CompletableFuture<Result> postAmongEtcd(Command command, Caller caller, long term) {
+    private CompletableFuture<Result> postAmongEtcd(
+            Command command, Caller caller, long term, boolean idempotent) {
         var etcd = new AmongEtcd(state);
         Optional<String> objection = etcd.objection(command, caller);
         if (objection.isPresent()) {
@@ -139,13 +149,14 @@ final class Proposer {
             return CompletableFuture.failedFuture(EtcdError.NOT_CAPABLE.exception());
         }
         try {
-            return post(command, etcd.checkAhead(command, caller), term);
+            return post(command, etcd.checkAhead(command, caller), term, idempotent);
         } catch (EtcdException refused) {
             return CompletableFuture.failedFuture(refused);
         }
     }
 
-    private CompletableFuture<Result> post(Command command, Caller caller, long term) {
+    private CompletableFuture<Result> post(
+            Command command, Caller caller, long term, boolean idempotent) {
         long id = ids.next();
         byte[] data =
                 MembershipChange.isOne(command)
@@ -157,7 +168,14 @@ final class Proposer {
         long deadline = nanoTime.getAsLong() + timeoutNanos;
         var proposal =
                 new PendingProposal(
-                        id, command, caller, data, deadline, term, new CompletableFuture<>());
+                        id,
+                        command,
+                        caller,
+                        data,
+                        deadline,
+                        term,
+                        idempotent,
+                        new CompletableFuture<>());
         measure(proposal);
         if (pending.add(proposal)) {
             raft.accept(new Event.Propose(proposal));
@@ -188,7 +206,7 @@ final class Proposer {
         if (state.alarms().contains(alarm) || !quotaAlarming.compareAndSet(false, true)) {
             return CompletableFuture.completedFuture(null);
         }
-        return propose(new Command.RaiseAlarm(alarm))
+        return proposeIdempotent(new Command.RaiseAlarm(alarm))
                 .whenComplete((raised, thrown) -> quotaAlarming.set(false));
     }
 

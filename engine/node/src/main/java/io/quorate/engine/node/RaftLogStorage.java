@@ -32,6 +32,8 @@ final class RaftLogStorage implements LogStorage {
 
     private static final int HARD_STATE_BYTES = 3 * Long.BYTES;
 
+    private static final long SCAN_BYTES = 4 << 20;
+
     private final RaftLog log;
     private final LongConsumer bytesWritten;
     private final ConfState conf;
@@ -61,9 +63,31 @@ final class RaftLogStorage implements LogStorage {
         this.conf = conf;
         this.applied = appliedIndex;
         this.written = log.hardState();
-        this.latest =
-                new HardState(
-                        written.term(), written.vote(), Math.max(written.commit(), appliedIndex));
+        long commit = inferCommit(log, Math.max(written.commit(), appliedIndex));
+        this.latest = new HardState(written.term(), written.vote(), commit);
+    }
+
+    /**
+     * Raises a stored commit index to the second to last membership change in the log.
+     *
+     * <p>A leader appends a membership change only after the previous one is committed (Raft
+     * dissertation, section 4.1), so all but the last one in a log are. The stored commit index can
+     * lag behind that. A member that trusted it would campaign with a configuration that is two
+     * changes old, whose majority need not overlap the current one.
+     */
+    private static long inferCommit(RaftLog log, long stored) {
+        long commit = stored;
+        long lastChange = stored;
+        for (long next = Math.max(stored, log.baseIndex()) + 1; next <= log.lastIndex(); ) {
+            for (LogEntry entry : log.read(next, log.lastIndex() + 1, SCAN_BYTES)) {
+                if (TYPES[entry.type()] != EntryType.NORMAL) {
+                    commit = lastChange;
+                    lastChange = entry.index();
+                }
+                next = entry.index() + 1;
+            }
+        }
+        return commit;
     }
 
     /** What is to be remembered from the next unit on. */

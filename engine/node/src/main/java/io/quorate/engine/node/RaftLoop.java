@@ -70,12 +70,15 @@ final class RaftLoop implements Loop {
     private final Deque<PendingProposal> waiting = new ArrayDeque<>();
     private final List<LeaderTransfer> transfers = new ArrayList<>();
     private final HeldProposals forwarded;
+    private final ProposalRetries retries;
     private final LogWrites writes;
     private final long startCommit;
     private final OutgoingSnapshots snapshots;
     private final SnapshotSwap swap;
     private int snapshotsOut;
     private boolean proposalsHeld;
+    // Whether the read-index round in flight was started while no leader was reachable.
+    private boolean readUnsent;
     private boolean mayCampaign = true;
     private long termLed;
     private boolean stopping;
@@ -105,6 +108,7 @@ final class RaftLoop implements Loop {
             ReadIndexQueue reads,
             PendingProposals proposals,
             HeldProposals forwarded,
+            ProposalRetries retries,
             NodeMetrics metrics,
             OutgoingSnapshots snapshots,
             PeerSender peers,
@@ -122,6 +126,7 @@ final class RaftLoop implements Loop {
         this.reads = reads;
         this.proposals = proposals;
         this.forwarded = forwarded;
+        this.retries = retries;
         this.metrics = metrics;
         this.snapshots = snapshots;
         this.peers = peers;
@@ -315,6 +320,8 @@ final class RaftLoop implements Loop {
         raft.tick();
         long now = nanoTime.getAsLong();
         proposals.expire(now, seams::timeout);
+        proposals.expireTermsBefore(applied.term());
+        waiting.addAll(retries.tick(applied.term()));
         waiting.removeIf(proposal -> !proposals.isWaitedFor(proposal));
         forwarded.tick();
         // A transfer that fails ends without a change of leader.
@@ -375,6 +382,11 @@ final class RaftLoop implements Loop {
         }
         applied = report.at();
         storage.applied(applied.index());
+        // A restart must not fall back to the previous configuration: its majority may include a
+        // member that has just been removed and is about to exit.
+        if (!report.changes().isEmpty() && !swap.hasTheLog()) {
+            storage.saveCommit();
+        }
         reads.applied(applied.index());
         campaignIfAlone();
         // The first entry of its own term tells a leader that it has all earlier ones.
@@ -387,7 +399,6 @@ final class RaftLoop implements Loop {
     private void changeConf(ConfChange change) {
         ConfState conf = raft.applyConfChange(change);
         view = new View(view.leader, view.leading, view.term, view.commit, conf);
-        metrics.isLearner.set(conf.learners().contains(memberId) ? 1 : 0);
     }
 
     /** Nobody else can be elected, so there is nothing to wait for once the membership is known. */
@@ -410,19 +421,42 @@ final class RaftLoop implements Loop {
         boolean again;
         do {
             propose();
-            reads.start(raft);
+            startRead();
             while (raft.hasReady()) {
                 act(raft.ready());
             }
             again = finishWrites();
             // A round that was just confirmed leaves the place to reads that came meanwhile.
-        } while (again || reads.mayStart());
+        } while (again || reads.mayStart() || mayResendRead());
+    }
+
+    private void startRead() {
+        if (reads.mayStart()) {
+            readUnsent = !canReachLeader();
+            reads.start(raft);
+        } else if (mayResendRead()) {
+            readUnsent = false;
+            reads.resend(raft);
+        }
+    }
+
+    private boolean mayResendRead() {
+        return readUnsent && canReachLeader();
+    }
+
+    /**
+     * Tests whether a request sent now can reach the leader. The two directions between members
+     * connect independently, so a follower can know a leader to which it has no connection yet. The
+     * transport would drop a proposal, and its caller would wait for the request timeout.
+     */
+    private boolean canReachLeader() {
+        return view.leading || view.leader != 0 && peers.isConnected(view.leader);
     }
 
     private void propose() {
         // The leader elsewhere needs no space here.
         boolean writing = writes.haveEntries() && (view.leading || !writes.areRefused());
-        if (waiting.isEmpty() || writing || proposalsHeld || view.leader == 0) {
+        if (waiting.isEmpty() || writing || proposalsHeld || !canReachLeader()) {
             return;
         }
         List<Entry> entries = new ArrayList<>(waiting.size());
@@ -455,6 +489,10 @@ final class RaftLoop implements Loop {
             // Nothing of it is in the log; it is tried again at the next tick.
             taken.reversed().forEach(waiting::addFirst);
             proposalsHeld = true;
+            return;
+        }
+        for (PendingProposal proposal : taken) {
+            if (proposal.idempotent()) retries.submitted(proposal, view.term, !view.leading);
         }
     }
 
@@ -556,7 +594,6 @@ final class RaftLoop implements Loop {
         }
         applied = at;
         view = new View(view.leader, view.leading, view.term, view.commit, raft.status().conf());
-        metrics.isLearner.set(view.conf.learners().contains(memberId) ? 1 : 0);
         reads.applied(at.index());
         seams.membersChanged();
         swap.end().forEach(this::write);

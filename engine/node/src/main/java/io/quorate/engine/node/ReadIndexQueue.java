@@ -65,6 +65,13 @@ final class ReadIndexQueue {
         }
     }
 
+    /** Requests the round in flight again, if there is one. */
+    void resend(RawNode raft) {
+        if (!inFlight.isEmpty()) {
+            raft.readIndex(nextContext());
+        }
+    }
+
     /**
      * Raft confirmed a round; its callers are served when {@code applied} gets there.
      *

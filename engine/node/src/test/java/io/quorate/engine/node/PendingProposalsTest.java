@@ -42,6 +42,29 @@ class PendingProposalsTest {
         assertFalse(proposals.detach(proposal));
     }
 
+    @Test
+    void termBoundProposalFailsOnceALaterTermIsApplied() {
+        var pending = new PendingProposals(new NodeMetrics(new MetricRegistry()));
+        var revoke =
+                new PendingProposal(
+                        1,
+                        new Command.LeaseRevoke(9),
+                        Caller.NOBODY,
+                        new byte[10],
+                        Long.MAX_VALUE,
+                        4,
+                        false,
+                        new CompletableFuture<>());
+        PendingProposal unbound = compaction(2, Long.MAX_VALUE);
+        pending.add(revoke);
+        pending.add(unbound);
+        pending.expireTermsBefore(4);
+        assertEquals(2, pending.count());
+        pending.expireTermsBefore(5);
+        assertTrue(revoke.outcome().isCompletedExceptionally());
+        assertTrue(pending.isWaitedFor(unbound));
+    }
+
     private static PendingProposal compaction(long id, long deadline) {
         return new PendingProposal(
                 id,
@@ -50,6 +73,7 @@ class PendingProposalsTest {
                 new byte[10],
                 deadline,
                 0,
+                false,
                 new CompletableFuture<>());
     }
 }

@@ -78,6 +78,17 @@ class RaftLogStorageTest {
     }
 
     @Test
+    void restartTreatsAllMembershipChangesButTheLastAsCommitted() {
+        List<Entry> entries = new ArrayList<>(entries(1, 9, 1));
+        for (int index : new int[] {3, 5, 8}) {
+            entries.set(index - 1, new Entry(1, index, EntryType.CONF_CHANGE, new byte[0]));
+        }
+        append(entries, new HardState(1, 7, 2));
+        var restarted = new RaftLogStorage(log, bytes -> {}, 0, ConfState.EMPTY, NO_SNAPSHOTS);
+        assertEquals(new HardState(1, 7, 5), restarted.initialState().hardState());
+    }
+
+    @Test
     void recentEntriesAreTheVeryObjectsAppended() throws Exception {
         List<Entry> appended = entries(1, 3000, 1);
         storage.append(appended, storage.commit());

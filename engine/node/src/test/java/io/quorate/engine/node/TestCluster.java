@@ -201,6 +201,26 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
+    /** Starts an initial member with {@code --force-new-cluster} on the given log and state. */
+    Replica startForced(String name, RaftLog log, StateStore state) {
+        forceNewCluster = true;
+        try {
+            return start(name, log, state);
+        } finally {
+            forceNewCluster = false;
+        }
+    }
+
+    /**
+     * Starts a member that was added at run time on the given log and state.
+     *
+     * @param running empty for a restart
+     */
+    Replica startAdded(
+            Member added, RaftLog log, StateStore state, Optional<RunningCluster> running) {
+        return start("added", added.peerUrls(), log, state, running, TICK);
+    }
+
     static RaftLog log(StorageProvider storage, Path directory) {
         return storage.openLog(TestStorage.env(part(directory, "log")));
     }

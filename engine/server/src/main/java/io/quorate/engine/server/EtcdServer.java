@@ -147,11 +147,14 @@ public final class EtcdServer implements AutoCloseable {
             boolean again = !directory.fresh() && stores.untouched();
             InitialCluster founders = again ? Discovery.find(config, plugins, true) : cluster;
             NodeConfig settings = nodeConfig(founders);
+            var stored = Optional.ofNullable(stores.log().identity());
             Node replica =
                     Node.start(
                             settings,
                             clusterSettings(
-                                    again ? Joining.running(config, founders, secrets) : running),
+                                    again
+                                            ? Joining.running(config, founders, secrets, stored)
+                                            : running),
                             stores.log(),
                             stores.state(),
                             metrics,
@@ -206,7 +209,9 @@ public final class EtcdServer implements AutoCloseable {
         InitialCluster cluster = Discovery.find(config, plugins, directory.fresh());
         LoggedSettings.log(config, directory.fresh(), cluster);
         Optional<RunningCluster> running =
-                directory.fresh() ? Joining.running(config, cluster, secrets) : Optional.empty();
+                directory.fresh()
+                        ? Joining.running(config, cluster, secrets, Optional.empty())
+                        : Optional.empty();
         MetricRegistry metrics = new MetricRegistry();
         Oversight oversight = CallOversight.open(config, plugins, metrics);
         EtcdServer server;

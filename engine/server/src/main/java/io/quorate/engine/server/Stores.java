@@ -2,6 +2,7 @@ package io.quorate.engine.server;
 
 import io.quorate.api.listener.ConfigException;
 import io.quorate.api.text.LogFields;
+import io.quorate.engine.node.FirstStart;
 import io.quorate.engine.server.PluginRegistry.Found;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.FileIo;
@@ -156,9 +157,7 @@ final class Stores implements AutoCloseable {
 
     /** Whether nothing was ever written but, perhaps, whose log it is. */
     boolean untouched() {
-        return log.lastIndex() == 0
-                && log.hardState().equals(HardState.EMPTY)
-                && state.applied().index() == 0;
+        return FirstStart.isPending(log, state.applied());
     }
 
     StateStore state() {

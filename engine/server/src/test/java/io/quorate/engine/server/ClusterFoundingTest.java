@@ -12,6 +12,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.quorate.api.listener.ConfigException;
 import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.MemberUpdateRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.text.MemberUrl;
 import io.quorate.engine.node.MemberIds;
@@ -124,6 +125,53 @@ final class ClusterFoundingTest extends ServerCluster {
         joined.ready().get(60, TimeUnit.SECONDS);
         assertEquals(id, joined.node().memberId());
         assertEquals("value", get(joined, "key"));
+    }
+
+    @Test
+    void interruptedJoinResumesAfterTheMembershipHasChanged() throws Exception {
+        EtcdServer first = found("a").getFirst();
+        MemberUrl url = reserve("b");
+        once(() -> learner(first, url.text()));
+        long id = memberAt(url.text(), first).getID();
+        // The command line of the first start names a member that has been removed since.
+        reserve("removed");
+        ServerConfig joiner = config("b", "b", true, Cluster.DEFAULT);
+        nameTheLog(joiner, new Identity(first.node().clusterId(), id));
+        start(joiner).ready().get(60, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void interruptedJoinResumesWhileThePeersAreDown() throws Exception {
+        EtcdServer first = found("a").getFirst();
+        MemberUrl url = reserve("b");
+        once(() -> learner(first, url.text()));
+        var identity = new Identity(first.node().clusterId(), memberAt(url.text(), first).getID());
+        first.close();
+        ServerConfig joiner = config("b", "b", true, Cluster.DEFAULT);
+        nameTheLog(joiner, identity);
+        EtcdServer joined = start(joiner);
+        start(config("a", "a", false, Cluster.DEFAULT));
+        joined.ready().get(60, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void memberCatchesUpFromALeaderWhosePeerUrlChangedWhileItWasDown() throws Exception {
+        EtcdServer first = found("a").getFirst();
+        MemberUrl url = reserve("b");
+        once(() -> learner(first, url.text()));
+        ServerConfig learner = config("b", "b", true, Cluster.DEFAULT);
+        try (EtcdServer joined = start(learner)) {
+            joined.ready().get(60, TimeUnit.SECONDS);
+        }
+        var update =
+                MemberUpdateRequest.newBuilder()
+                        .setID(first.node().memberId())
+                        .addPeerURLs(reserve("a").text())
+                        .build();
+        once(() -> cluster(first).memberUpdate(update));
+        first.close();
+        start(config("a", "a", false, Cluster.DEFAULT)).ready().get(60, TimeUnit.SECONDS);
+        start(learner).ready().get(60, TimeUnit.SECONDS);
     }
 
     private static void nameTheLog(ServerConfig config, long clusterId, List<String> urls) {

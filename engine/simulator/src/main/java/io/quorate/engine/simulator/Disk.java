@@ -22,6 +22,7 @@ final class Disk {
     private final RandomGenerator random;
     private final String name;
     private final Platter platter;
+    private final int commitsPerFlush;
     private LogImage log = new LogImage();
     private final SimulatedLog.Pending pending = new SimulatedLog.Pending();
     // Oldest first: the durable state, those that are not, the last of them the present one.
@@ -34,7 +35,13 @@ final class Disk {
     // Null for nothing.
     private Timeline.Action uponWrite;
 
-    Disk(Timeline timeline, RandomGenerator random, String name, Platter platter) {
+    Disk(
+            Timeline timeline,
+            RandomGenerator random,
+            String name,
+            Platter platter,
+            int commitsPerFlush) {
+        this.commitsPerFlush = commitsPerFlush;
         this.platter = platter;
         this.timeline = timeline;
         this.random = random;
@@ -58,6 +65,11 @@ final class Disk {
 
     SimulatedStore.Root durableState() {
         return states.getFirst();
+    }
+
+    /** Tests whether every write to the log is durable. */
+    boolean isSynced() {
+        return pending.size() == 0;
     }
 
     /** Nothing gets durable before then. */
@@ -202,7 +214,7 @@ final class Disk {
     void commit(SimulatedStore.Root next) {
         states.add(next);
         // Backends force by themselves at times.
-        if (states.size() > LAZY_COMMITS_MAX || random.nextInt(64) == 0) {
+        if (states.size() > LAZY_COMMITS_MAX || random.nextInt(commitsPerFlush) == 0) {
             for (int forced = 1 + random.nextInt(states.size() - 1); forced > 0; forced--) {
                 states.removeFirst();
             }

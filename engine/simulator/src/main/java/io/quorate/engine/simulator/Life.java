@@ -1,15 +1,16 @@
 package io.quorate.engine.simulator;
 
 import io.quorate.engine.metrics.MetricRegistry;
-import io.quorate.engine.node.ClusterSettings;
 import io.quorate.engine.node.Loop;
 import io.quorate.engine.node.Node;
-import io.quorate.engine.node.NodeConfig;
 import io.quorate.engine.node.NodeListener;
 import io.quorate.engine.node.NodeRuntime;
 import io.quorate.engine.node.Ticker;
 import io.quorate.engine.node.Workers;
+import io.quorate.engine.raft.EntryType;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -33,6 +34,7 @@ final class Life implements NodeListener, Workers {
     private final SimulatedLog log;
     private final SimulatedStore store;
     private final List<Runner> runners = new ArrayList<>();
+    private final MetricRegistry metrics = new MetricRegistry();
     private final long born;
     private final double speed;
     private final Node node;
@@ -57,7 +59,7 @@ final class Life implements NodeListener, Workers {
     long termLeading;
     final TreeSet<Long> membershipChanges = new TreeSet<>();
 
-    Life(World world, Machine machine, int number, NodeConfig config, ClusterSettings settings) {
+    Life(World world, Machine machine, int number) {
         this.world = world;
         this.machine = machine;
         this.number = number;
@@ -65,22 +67,80 @@ final class Life implements NodeListener, Workers {
         this.born = world.timeline().now();
         this.speed = 0.95 + random.nextDouble() / 10;
         machine.disk().mount(this);
-        this.log = new SimulatedLog(machine.disk(), this, world.judge());
+        this.log = new SimulatedLog(machine.disk(), this, world);
         this.store = new SimulatedStore(machine.disk());
         world.judge().begins(this);
         this.wall = Instant.ofEpochSecond(EPOCH_SECONDS + random.nextInt(7200)).plusNanos(born);
         this.node =
-                Node.start(
-                        config,
-                        settings,
+                machine.startNode(
                         log,
                         store,
-                        new MetricRegistry(),
+                        metrics,
                         this,
                         new NodeRuntime(this::nanoTime, this::wallClock, this::tick, random, this));
         this.term = node.term();
+        checkStart();
         world.watches().open(this);
         wake();
+    }
+
+    /** Checks what the replica has derived from its storage, before it takes a turn. */
+    private void checkStart() {
+        checkStateGauges();
+        boolean learner =
+                node.state().members().stream()
+                        .anyMatch(member -> member.id() == machine.id() && member.learner());
+        checkGauges("etcd_server_is_learner", learner ? List.of("") : List.of());
+        LogImage image = log.image();
+        long unknown =
+                image.entries.stream()
+                        .filter(entry -> entry.index() > node.committedIndex())
+                        .filter(entry -> entry.type() != EntryType.NORMAL.ordinal())
+                        .count();
+        if (unknown > 1) {
+            throw new Violation(
+                    "stale configuration: %s may campaign %d membership changes behind its log"
+                            .formatted(this, unknown));
+        }
+    }
+
+    /** Checks that the gauges of members and alarms agree with the state. */
+    void checkStateGauges() {
+        checkGauges(
+                "etcd_network_known_peers",
+                node.state().members().stream()
+                        .map(member -> "Remote=\"%x\"".formatted(member.id()))
+                        .toList());
+        checkGauges(
+                "etcd_debugging_server_alarms",
+                node.state().alarms().stream()
+                        .map(alarm -> "server_id=\"%x\"".formatted(alarm.memberId()))
+                        .toList());
+    }
+
+    /** Checks that exactly the series of a family that have these labels are 1. */
+    private void checkGauges(String family, List<String> labels) {
+        StringBuilder text = new StringBuilder();
+        try {
+            metrics.text(family, text);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        List<String> raised =
+                text.toString()
+                        .lines()
+                        .filter(line -> line.startsWith(family) && line.endsWith(" 1"))
+                        .toList();
+        boolean agree =
+                raised.size() == labels.size()
+                        && labels.stream()
+                                .allMatch(label ->
+                                        raised.stream().anyMatch(line -> line.contains(label)));
+        if (!agree) {
+            throw new Violation(
+                    "stale gauge: %s reports %s for %s, but its state has %s"
+                            .formatted(this, raised, family, labels));
+        }
     }
 
     Node node() {

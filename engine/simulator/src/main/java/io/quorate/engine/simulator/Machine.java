@@ -1,10 +1,19 @@
 package io.quorate.engine.simulator;
 
+import io.quorate.engine.metrics.MetricRegistry;
 import io.quorate.engine.node.ClusterSettings;
+import io.quorate.engine.node.FirstStart;
+import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeConfig;
+import io.quorate.engine.node.NodeListener;
+import io.quorate.engine.node.NodeRuntime;
 import io.quorate.engine.node.RunningCluster;
+import io.quorate.engine.state.Member;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.StateStore;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** The place of one member: its name, its disk, and the life that it leads, if any. */
@@ -31,7 +40,8 @@ final class Machine {
                         world.timeline(),
                         world.random(),
                         name,
-                        world.platters().platter(name, world.random()));
+                        world.platters().platter(name, world.random()),
+                        world.settings().commitsPerFlush());
     }
 
     static String url(String name) {
@@ -65,14 +75,39 @@ final class Machine {
         return retired;
     }
 
+    /** Whether the member was added to a running cluster. */
+    boolean isJoiner() {
+        return join.isPresent();
+    }
+
     void start() {
+        if (lives == 0 && world.settings().crashPointPercent() > 0) {
+            world.nemesis().hinderFirstStart(this);
+        }
+        life = new Life(world, this, ++lives);
+        world.network().born(life);
+        world.crashes().started(life);
+    }
+
+    /**
+     * Starts the replica as the server does: only a first start uses the initial cluster, and it
+     * runs the checks of {@link FirstStart}.
+     */
+    Node startNode(
+            RaftLog log,
+            StateStore store,
+            MetricRegistry metrics,
+            NodeListener listener,
+            NodeRuntime runtime) {
         Settings settings = world.settings();
+        List<String> urls = List.of(url(name));
+        boolean first = FirstStart.isPending(log, store.applied());
         NodeConfig config =
                 new NodeConfig(
                         name,
                         List.of("http://client-of-" + name + ":2379"),
-                        List.of(url(name)),
-                        settings.founders(),
+                        urls,
+                        first ? settings.founders() : Map.of(name, urls),
                         "simulation",
                         settings.snapshotCount(),
                         settings.catchUpEntries(),
@@ -82,20 +117,37 @@ final class Machine {
                         NodeConfig.DEFAULT_MAX_REQUEST_BYTES,
                         settings.preVote(),
                         false);
-        life =
-                new Life(
-                        world,
-                        this,
-                        ++lives,
-                        config,
-                        new ClusterSettings(
-                                Optional.of(world.network()::open),
-                                settings.strict(),
-                                2,
-                                join,
-                                false,
-                                true));
-        world.network().born(life);
+        var cluster =
+                new ClusterSettings(
+                        Optional.of(world.network()::open),
+                        settings.strict(),
+                        2,
+                        first ? checkFirstStart(log, urls) : Optional.empty(),
+                        false,
+                        true);
+        return Node.start(config, cluster, log, store, metrics, listener, runtime);
+    }
+
+    private Optional<RunningCluster> checkFirstStart(RaftLog log, List<String> urls) {
+        var checks = new FirstStart(Optional.ofNullable(log.identity()), this::probe);
+        if (join.isEmpty()) {
+            checks.requireNotBootstrapped(id);
+            return Optional.empty();
+        }
+        // The command line lists the members at the time of the first start, and never changes.
+        var configured = join.get().members().stream().map(Member::peerUrls).toList();
+        return Optional.of(checks.clusterToJoin(urls, configured, List::equals));
+    }
+
+    /** Returns the member list of the first peer that has one, however far that peer lags. */
+    private Optional<RunningCluster> probe() {
+        if (lives == 1 && join.isPresent()) return join;
+        return world.machines().stream()
+                .filter(Machine::isUp)
+                .map(peer -> peer.life.node())
+                .map(node -> new RunningCluster(node.clusterId(), node.state().members()))
+                .filter(cluster -> !cluster.members().isEmpty())
+                .findFirst();
     }
 
     /** The power fails, if it was on. */

@@ -177,6 +177,19 @@ final class Nemesis {
         }
     }
 
+    /** Lets a new member talk to the others before its first log record is durable, sometimes. */
+    void hinderFirstStart(Machine machine) {
+        switch (random.nextInt(4)) {
+            case 0 -> machine.disk().stall(duration());
+            case 1 -> {
+                long nanos = longDuration();
+                machine.disk().fill(nanos);
+                world.timeline().after(2 * nanos, new Disarm(world));
+            }
+            default -> {}
+        }
+    }
+
     /** Clears what alarms there are, until there are none. */
     private record Disarm(World world) implements Timeline.Action {
         @Override
@@ -192,7 +205,8 @@ final class Nemesis {
         }
     }
 
-    private void crash(Machine machine) {
+    /** Crashes a member and starts it again later. */
+    void crash(Machine machine) {
         machine.crash();
         world.timeline().after(duration(), new Restart(machine));
     }

@@ -1,5 +1,7 @@
 package io.quorate.engine.simulator;
 
+import java.util.Map;
+
 /**
  * What a run came to that broke no promise.
  *
@@ -10,6 +12,7 @@ package io.quorate.engine.simulator;
  * @param unanswered operations of clients that may have happened
  * @param refused operations of clients that they were not allowed, or not as they called
  * @param authChanges changes of users and roles, and of whether auth is on
+ * @param crashes how often a member restarted after a crash at each point
  * @param digest the same for two runs of one seed
  */
 public record Outcome(
@@ -21,4 +24,5 @@ public record Outcome(
         long unanswered,
         long refused,
         long authChanges,
+        Map<CrashPoint, Integer> crashes,
         long digest) {}

@@ -27,6 +27,10 @@ import java.util.random.RandomGenerator;
  * @param busyElectionPercent how often the disks are busy when a leader is elected
  * @param faults how often each comes, against the others
  * @param authNanos between two changes of users and roles, about; 0 for a world that has none
+ * @param crashPointPercent how often a member that reaches a {@link CrashPoint} crashes there
+ * @param readEntriesMax the most entries that one read of a log returns; 0 for no limit. With a
+ *     limit, each link delivers in order
+ * @param commitsPerFlush how many lazy commits a state store takes per flush of its own, on average
  */
 record Settings(
         Map<String, List<String>> founders,
@@ -46,17 +50,96 @@ record Settings(
         int sharedTurnPercent,
         int busyElectionPercent,
         Map<Nemesis.Fault, Integer> faults,
-        long authNanos) {
+        long authNanos,
+        int crashPointPercent,
+        int readEntriesMax,
+        int commitsPerFlush) {
     private static final long MILLI = 1_000_000;
     private static final int[] SHARED_TURN_PERCENT = {0, 20, 80, 100, 100};
 
-    static Settings draw(RandomGenerator random) {
+    static Settings draw(Scenario scenario, RandomGenerator random) {
+        Settings general = draw(random);
+        return switch (scenario) {
+            case GENERAL -> general;
+            case MEMBERSHIP -> general.withMembershipCrashes(random);
+            case RELIABLE -> general.withReliableNetwork();
+        };
+    }
+
+    private Settings withMembershipCrashes(RandomGenerator random) {
+        Map<Nemesis.Fault, Integer> weights = new TreeMap<>();
+        for (Nemesis.Fault fault : Nemesis.Fault.values()) {
+            weights.put(
+                    fault,
+                    switch (fault) {
+                        case ADD_MEMBER, ADD_LEARNER, REMOVE_MEMBER -> 50;
+                        case PROMOTE -> 150;
+                        default -> fault.weight();
+                    });
+        }
+        // New members catch up either from snapshots or from the whole log.
+        long kept = random.nextBoolean() ? catchUpEntries : Integer.MAX_VALUE;
+        return new Settings(
+                founders,
+                snapshotCount,
+                kept,
+                preVote,
+                strict,
+                clients,
+                keys,
+                (50 + random.nextInt(300)) * MILLI,
+                lossPercent,
+                doublePercent,
+                latencyNanos,
+                0,
+                (100 + random.nextInt(700)) * MILLI,
+                backlogNanos,
+                sharedTurnPercent,
+                busyElectionPercent,
+                weights,
+                0,
+                2 + random.nextInt(10),
+                1 + random.nextInt(40),
+                1 << random.nextInt(7));
+    }
+
+    private Settings withReliableNetwork() {
+        return new Settings(
+                founders(3),
+                snapshotCount,
+                catchUpEntries,
+                true,
+                strict,
+                clients,
+                keys,
+                thinkNanos,
+                0,
+                0,
+                latencyNanos,
+                0,
+                faultNanos,
+                backlogNanos,
+                sharedTurnPercent,
+                0,
+                faults,
+                0,
+                0,
+                0,
+                commitsPerFlush);
+    }
+
+    private static Map<String, List<String>> founders(int count) {
         Map<String, List<String>> founders = new TreeMap<>();
-        int[] sizes = {1, 2, 3, 3, 3, 3, 5};
-        for (int i = sizes[random.nextInt(sizes.length)]; i > 0; i--) {
+        while (founders.size() < count) {
             String name = Character.toString('a' + founders.size());
             founders.put(name, List.of(Machine.url(name)));
         }
+        return founders;
+    }
+
+    private static Settings draw(RandomGenerator random) {
+        int[] sizes = {1, 2, 3, 3, 3, 3, 5};
+        Map<String, List<String>> founders = founders(sizes[random.nextInt(sizes.length)]);
         Map<Nemesis.Fault, Integer> faults = new TreeMap<>();
         for (Nemesis.Fault fault : Nemesis.Fault.values()) {
             faults.put(fault, fault.weight() * (1 << 2 * random.nextInt(5)) / 4);
@@ -79,6 +162,9 @@ record Settings(
                 SHARED_TURN_PERCENT[random.nextInt(SHARED_TURN_PERCENT.length)],
                 random.nextInt(3) * 40,
                 faults,
-                random.nextBoolean() ? 0 : (2 + random.nextInt(200)) * MILLI);
+                random.nextBoolean() ? 0 : (2 + random.nextInt(200)) * MILLI,
+                0,
+                0,
+                64);
     }
 }

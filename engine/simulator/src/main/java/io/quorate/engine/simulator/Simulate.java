@@ -5,7 +5,8 @@ import java.util.logging.Logger;
 
 /**
  * The command: {@code SEED} replays one run and tells what happened last when it breaks a promise;
- * {@code FIRST..LAST} runs many seeds; a second argument says how many events each run has.
+ * {@code FIRST..LAST} runs many seeds; a second argument says how many events each run has, and a
+ * third names the {@link Scenario}.
  */
 public final class Simulate {
     private static final long EVENTS = 20_000;
@@ -17,8 +18,8 @@ public final class Simulate {
 
     /** See the class. */
     public static void main(String[] args) {
-        if (args.length < 1 || args.length > 2) {
-            System.err.println("usage: simulate SEED|FIRST..LAST [EVENTS]");
+        if (args.length < 1 || args.length > 3) {
+            System.err.println("usage: simulate SEED|FIRST..LAST [EVENTS [GENERAL|MEMBERSHIP]]");
             System.exit(2);
         }
         LOGGER.setLevel(Level.OFF);
@@ -26,14 +27,15 @@ public final class Simulate {
         long first = Long.parseLong(seeds[0]);
         long last = Long.parseLong(seeds[seeds.length - 1]);
         long events = args.length > 1 ? Long.parseLong(args[1]) : EVENTS;
-        System.exit(run(first, last, events));
+        Scenario scenario = args.length > 2 ? Scenario.valueOf(args[2]) : Scenario.GENERAL;
+        System.exit(run(scenario, first, last, events));
     }
 
-    private static int run(long first, long last, long events) {
+    private static int run(Scenario scenario, long first, long last, long events) {
         long start = System.nanoTime();
         long happened = 0;
         for (long seed = first; seed <= last; seed++) {
-            World world = new World(seed);
+            World world = new World(scenario, seed);
             try {
                 Outcome outcome = world.run(events);
                 happened += outcome.events();
@@ -45,7 +47,7 @@ public final class Simulate {
                 System.out.println(world.trace().text(first == last ? 4000 : TRACE_LINES));
                 violation.printStackTrace(System.out);
                 System.out.printf("seed %d: %s%n", seed, violation.getMessage());
-                System.out.printf("replay it with: simulate %d %d%n", seed, events);
+                System.out.printf("replay it with: simulate %d %d %s%n", seed, events, scenario);
                 return 1;
             }
         }

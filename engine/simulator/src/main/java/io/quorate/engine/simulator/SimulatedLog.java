@@ -18,14 +18,14 @@ import java.util.concurrent.CompletableFuture;
 final class SimulatedLog implements RaftLog {
     private final Disk disk;
     private final Life life;
-    private final Judge judge;
+    private final World world;
     private LogImage live;
     private boolean behind;
 
-    SimulatedLog(Disk disk, Life life, Judge judge) {
+    SimulatedLog(Disk disk, Life life, World world) {
         this.disk = disk;
         this.life = life;
-        this.judge = judge;
+        this.world = world;
         this.live = new LogImage(disk.log());
     }
 
@@ -105,7 +105,8 @@ final class SimulatedLog implements RaftLog {
         CompletableFuture<Void> durable =
                 perform(new LogImage.Append(List.copyOf(entries), hardStateOrNull));
         for (LogEntry entry : entries) {
-            judge.holds(life, entry, live.term(entry.index() - 1));
+            world.judge().holds(life, entry, live.term(entry.index() - 1));
+            world.crashes().appended(life, entry);
         }
         return durable;
     }
@@ -114,7 +115,13 @@ final class SimulatedLog implements RaftLog {
     public List<LogEntry> read(long from, long toExclusive, long maxBytes) {
         List<LogEntry> result = new ArrayList<>();
         long bytes = 0;
-        for (long index = from; index < toExclusive; index++) {
+        // As if the entries were large: a message or a replayed batch can then end at any index.
+        int most = world.settings().readEntriesMax();
+        long end =
+                most == 0
+                        ? toExclusive
+                        : Math.min(toExclusive, from + 1 + world.random().nextInt(most));
+        for (long index = from; index < end; index++) {
             LogEntry entry = live.entry(index);
             bytes += entry.data().length;
             if (bytes > maxBytes && !result.isEmpty()) {

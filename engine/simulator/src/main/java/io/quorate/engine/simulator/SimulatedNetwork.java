@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /** Loses, delays, reorders and doubles what members send each other, and can be cut. */
 final class SimulatedNetwork {
@@ -31,6 +32,7 @@ final class SimulatedNetwork {
     private final Set<Link> cuts = new HashSet<>();
     private long cutsChanged;
     private boolean calm;
+    private Predicate<Message> dropped = message -> false;
 
     SimulatedNetwork(World world) {
         this.world = world;
@@ -49,6 +51,11 @@ final class SimulatedNetwork {
     void cut(long from, long to) {
         cuts.add(new Link(from, to));
         cutsChanged = world.timeline().now();
+    }
+
+    /** Drops the matching messages from now on, while their links appear connected. */
+    void drop(Predicate<Message> messages) {
+        dropped = messages;
     }
 
     void mend() {
@@ -95,6 +102,7 @@ final class SimulatedNetwork {
         private final Peer self;
         private final PeerHandler handler;
         private final Map<Long, Long> peers = new HashMap<>();
+        private final Map<Long, Long> lastArrivals = new HashMap<>();
         private final List<Transfer> incoming = new ArrayList<>();
         private Life life;
 
@@ -109,6 +117,9 @@ final class SimulatedNetwork {
 
         @Override
         public void put(Peer peer) {
+            if (peer.urls().equals(self.urls())) {
+                throw world.found(new Violation("phantom peer: " + this + " dials its own URL"));
+            }
             peers.put(peer.memberId(), world.timeline().now());
         }
 
@@ -131,7 +142,7 @@ final class SimulatedNetwork {
             if (sent.type() == MessageType.HEARTBEAT && sent.context().length > 0) {
                 life.asksForReads();
             }
-            if (chance(world.settings().lossPercent())) {
+            if (dropped.test(sent) || chance(world.settings().lossPercent())) {
                 return;
             }
             deliverLater(to, message);
@@ -144,7 +155,15 @@ final class SimulatedNetwork {
         }
 
         private void deliverLater(long to, byte[] message) {
-            world.timeline().after(latency(), new Delivery(this, to, message));
+            long now = world.timeline().now();
+            long arrival = now + latency();
+            // Small reads fill the window with hundreds of appends. Reordered, they are rejected
+            // and
+            // resent over and over, which no transport over TCP causes.
+            if (world.settings().readEntriesMax() > 0) {
+                arrival = lastArrivals.merge(to, arrival, Math::max);
+            }
+            world.timeline().after(arrival - now, new Delivery(this, to, message));
         }
 
         private void deliver(long to, byte[] message) {
@@ -172,6 +191,7 @@ final class SimulatedNetwork {
         @Override
         public CompletableFuture<Void> sendSnapshot(long to, byte[] header, SnapshotBody body) {
             Transfer transfer = new Transfer(this, to, header, body);
+            world.crashes().sendsSnapshot(life);
             world.timeline().after(latency(), transfer);
             return transfer.sent;
         }
@@ -306,6 +326,8 @@ final class SimulatedNetwork {
         }
 
         private void arrive(Station target) {
+            long index = MessageCodec.decode(header).snapshot().index();
+            world.crashes().receivesSnapshot(from.life(), target.life(), index);
             target.life().installs++;
             try {
                 target.handler

@@ -10,6 +10,15 @@ public final class Simulation {
      * @throws AssertionError when it broke a promise
      */
     public static Outcome run(long seed, long events) {
-        return new World(seed).run(events);
+        return run(Scenario.GENERAL, seed, events);
+    }
+
+    /**
+     * Runs one seed of a scenario.
+     *
+     * @throws AssertionError if an invariant is violated
+     */
+    public static Outcome run(Scenario scenario, long seed, long events) {
+        return new World(scenario, seed).run(events);
     }
 }

@@ -34,6 +34,7 @@ final class World {
     private final SimulatedNetwork network;
     private final Clients clients;
     private final Nemesis nemesis;
+    private final CrashInjector crashes;
     private final Administrator administrator;
     private final Watches watches;
     private final Leases leases;
@@ -44,19 +45,20 @@ final class World {
     private boolean writtenLast;
     private Violation found;
 
-    World(long seed) {
-        this(seed, (machine, random) -> new PerfectPlatter(random));
+    World(Scenario scenario, long seed) {
+        this(scenario, seed, (machine, random) -> new PerfectPlatter(random));
     }
 
     /**
      * @param platters keep the logs
      */
-    World(long seed, Platter.Supply platters) {
+    World(Scenario scenario, long seed, Platter.Supply platters) {
         this.seed = seed;
         this.platters = platters;
         this.random = new SplittableRandom(seed);
         this.timeline = new Timeline(trace);
-        this.settings = Settings.draw(random);
+        this.settings = Settings.draw(scenario, random);
+        this.crashes = new CrashInjector(this, seed);
         this.network = new SimulatedNetwork(this);
         this.clients = new Clients(this);
         this.nemesis = new Nemesis(this);
@@ -108,6 +110,10 @@ final class World {
 
     Nemesis nemesis() {
         return nemesis;
+    }
+
+    CrashInjector crashes() {
+        return crashes;
     }
 
     Watches watches() {
@@ -209,6 +215,7 @@ final class World {
                     clients.unanswered(),
                     clients.refused(),
                     administrator.changes(),
+                    crashes.counts(),
                     trace.digest());
         } catch (Violation violation) {
             throw violation;
@@ -219,6 +226,7 @@ final class World {
 
     private void heal() {
         nemesis.stop();
+        crashes.stop();
         administrator.stop();
         leases.stop();
         treeClients.stop();
@@ -238,11 +246,13 @@ final class World {
         }
     }
 
-    private void step() {
+    /** Runs the next event. */
+    void step() {
         timeline.step();
         if (found != null) {
             throw found;
         }
+        crashes.afterEvent();
     }
 
     /**
@@ -358,6 +368,7 @@ final class World {
                 throw new Violation("members differ at the end: " + hash + ", " + other);
             }
             hash = other;
+            machine(member.id()).life().checkStateGauges();
         }
         treeClients.check(node);
         return true;

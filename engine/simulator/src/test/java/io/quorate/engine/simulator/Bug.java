@@ -122,8 +122,34 @@ enum Bug {
             "node/src/main/java/io/quorate/engine/node/ApplyLoop.java",
             "            Result result = state.apply(command, request.caller(), at);\n",
             "            Result result = state.apply(command,"
-                    + " proposal != null ? request.caller() : state.auth().root(), at);\n");
+                    + " proposal != null ? request.caller() : state.auth().root(), at);\n"),
+    JOINER_REJECTS_ITS_EARLIER_STATE(
+            Scenario.MEMBERSHIP,
+            "node/src/main/java/io/quorate/engine/node/members/Bootstrap.java",
+            "!mayPrecedeOwnAddition(log, state, identity.memberId())",
+            "true"),
+    INTERRUPTED_JOIN_CHECKED_AGAIN(
+            Scenario.MEMBERSHIP,
+            "node/src/main/java/io/quorate/engine/node/FirstStart.java",
+            "if (stored.isPresent()) return resume(",
+            "if (false) return resume("),
+    INTERRUPTED_BOOTSTRAP_CHECKED_AGAIN(
+            Scenario.MEMBERSHIP,
+            "node/src/main/java/io/quorate/engine/node/FirstStart.java",
+            "if (stored.isPresent()) return;",
+            ""),
+    STORED_COMMIT_INDEX_TRUSTED(
+            Scenario.MEMBERSHIP,
+            "node/src/main/java/io/quorate/engine/node/RaftLogStorage.java",
+            "commit = lastChange;",
+            ""),
+    GAUGES_NOT_RELOADED_WITH_A_SNAPSHOT(
+            Scenario.MEMBERSHIP,
+            "node/src/main/java/io/quorate/engine/node/ApplyObserver.java",
+            "metrics.load(identity.memberId(), state);",
+            "");
 
+    private final Scenario scenario;
     private final List<Mutant.Edit> edits;
 
     Bug(String source, String good, String bad) {
@@ -131,10 +157,16 @@ enum Bug {
     }
 
     Bug(Mutant.Edit... edits) {
+        this.scenario = Scenario.GENERAL;
         this.edits = List.of(edits);
     }
 
+    Bug(Scenario scenario, String source, String good, String bad) {
+        this.scenario = scenario;
+        this.edits = List.of(new Mutant.Edit(source, good, bad));
+    }
+
     Mutant plant(Path scratch) throws IOException {
-        return new Mutant(edits, scratch);
+        return new Mutant(edits, scenario, scratch);
     }
 }

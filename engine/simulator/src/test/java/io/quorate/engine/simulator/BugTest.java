@@ -42,6 +42,7 @@ class BugTest {
             EnumSet.of(
                     Bug.ACK_BEFORE_FSYNC,
                     Bug.READ_BEFORE_APPLY,
+                    Bug.JOINER_REJECTS_ITS_EARLIER_STATE,
                     Bug.LOG_CUT_BEFORE_THE_STATE_IS_DURABLE);
 
     private static final int SEEDS_UNTIL_FOUND = 2_000;

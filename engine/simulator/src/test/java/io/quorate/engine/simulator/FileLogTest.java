@@ -48,7 +48,8 @@ class FileLogTest {
         // A crash hits a write in one world and not in another.
         for (long seed = FIRST; seed < FIRST + SEEDS || cuts < 3; seed++) {
             try {
-                new World(seed, (machine, random) -> new FilePlatter(random)).run(EVENTS);
+                new World(Scenario.GENERAL, seed, (machine, random) -> new FilePlatter(random))
+                        .run(EVENTS);
             } catch (AssertionError e) {
                 throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
             }

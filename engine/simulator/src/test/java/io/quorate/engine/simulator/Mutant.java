@@ -24,6 +24,7 @@ final class Mutant {
     private static final Path ENGINE = Path.of("..");
 
     private final Method run;
+    private final Object scenario;
 
     /**
      * A change of the engine.
@@ -45,15 +46,17 @@ final class Mutant {
         }
     }
 
-    Mutant(List<Edit> edits, Path scratch) throws IOException {
+    Mutant(List<Edit> edits, Scenario scenario, Path scratch) throws IOException {
         for (Edit edit : edits) {
             compile(edit.source, edit.text(), scratch);
         }
         try {
+            Loader loader = new Loader(scratch.resolve("classes"));
+            Class<?> scenarios = loader.loadClass(Scenario.class.getName());
+            this.scenario = scenarios.getField(scenario.name()).get(null);
             run =
-                    new Loader(scratch.resolve("classes"))
-                            .loadClass(Simulation.class.getName())
-                            .getMethod("run", long.class, long.class);
+                    loader.loadClass(Simulation.class.getName())
+                            .getMethod("run", scenarios, long.class, long.class);
         } catch (ReflectiveOperationException e) {
             throw new AssertionError(e);
         }
@@ -90,7 +93,7 @@ final class Mutant {
     /** What the run of a seed was found to break; empty when nothing. */
     Optional<String> run(long seed, long events) {
         try {
-            run.invoke(null, seed, events);
+            run.invoke(null, scenario, seed, events);
             return Optional.empty();
         } catch (InvocationTargetException e) {
             return Optional.of(String.valueOf(e.getCause().getMessage()));

@@ -40,6 +40,32 @@ final class Membership {
                         .map(bytes -> new String(bytes, StandardCharsets.UTF_8));
     }
 
+    private Membership(Membership original) {
+        members = original.members;
+        removed = original.removed;
+        clusterVersion = original.clusterVersion;
+    }
+
+    /** See {@link StateMachine#membersAfter}. */
+    List<Member> membersAfter(List<Command> changes, int learnersMax) {
+        Membership copy = new Membership(this);
+        WriteBatch discarded = new WriteBatch();
+        for (Command change : changes) {
+            try {
+                switch (change) {
+                    case Command.MemberAdd add -> copy.apply(add, learnersMax, discarded);
+                    case Command.MemberRemove remove -> copy.apply(remove, discarded);
+                    case Command.MemberUpdate update -> copy.apply(update, discarded);
+                    case Command.MemberPromote promote -> copy.apply(promote, discarded);
+                    default -> {}
+                }
+            } catch (EtcdException rejected) {
+                // A rejected change has no effect, here as in the apply loop.
+            }
+        }
+        return copy.members();
+    }
+
     private static Set<Long> removed(ReadView view) {
         Set<Long> found = new HashSet<>();
         try (Cursor cursor = view.cursor(Keyspaces.MEMBERS_REMOVED, null, null, false)) {

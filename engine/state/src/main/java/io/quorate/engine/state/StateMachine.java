@@ -557,6 +557,15 @@ public final class StateMachine implements AutoCloseable {
         return content.membership().members();
     }
 
+    /**
+     * Returns the members that applying these membership changes would leave, ordered by ID.
+     * Changes that would be rejected have no effect, and the state is not modified. Apply thread
+     * only.
+     */
+    public List<Member> membersAfter(List<Command> changes) {
+        return content.membership().membersAfter(changes, learnersMax());
+    }
+
     /** Whether there was a member of this id that was removed (RC-10). */
     public boolean isRemovedMember(long id) {
         return content.membership().isRemoved(id);

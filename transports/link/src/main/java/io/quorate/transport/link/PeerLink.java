@@ -184,8 +184,9 @@ final class PeerLink {
     private void connected(MemberUrl url) {
         connectedSince = System.nanoTime();
         refusal = "";
-        connected = true;
+        // In this order, so that no message is dropped once the peer is reported as connected.
         queue.reopen();
+        connected = true;
         env.metrics().connected(peer.memberId());
         LOG.log(INFO, "connected to peer " + hex() + " at " + url);
     }

@@ -5,16 +5,17 @@ import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.text.LogFields;
 import io.quorate.engine.node.ClusterSettings;
+import io.quorate.engine.node.FirstStart;
 import io.quorate.engine.node.MemberIds;
 import io.quorate.engine.node.NodeConfig;
 import io.quorate.engine.node.RunningCluster;
 import io.quorate.engine.raft.ConfState;
 import io.quorate.engine.raft.Peer;
+import io.quorate.engine.state.Command;
 import io.quorate.engine.state.Member;
 import io.quorate.engine.state.MemberJson;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.spi.storage.Applied;
-import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.Identity;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
@@ -23,6 +24,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.LongStream;
 
 /**
  * What a replica begins with: a new cluster from the configuration (CS-05), or log and state as an
@@ -31,8 +33,11 @@ import java.util.Set;
  * @param identity of this member
  * @param firstMembers of a new cluster, with the membership change for each; empty on a restart
  * @param conf membership as of what the state has applied
+ * @param firstPeers the members to connect to first. On a restart these are the members in the
+ *     state, which may be none; replaying the log adds the others
  */
-public record Bootstrap(Identity identity, List<Peer> firstMembers, ConfState conf) {
+public record Bootstrap(
+        Identity identity, List<Peer> firstMembers, ConfState conf, List<Member> firstPeers) {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     /**
@@ -46,11 +51,7 @@ public record Bootstrap(Identity identity, List<Peer> firstMembers, ConfState co
         if (log.identity() == null) {
             checkReachable(config, cluster);
         }
-        boolean untouched =
-                log.lastIndex() == 0
-                        && log.hardState().equals(HardState.EMPTY)
-                        && state.applied().index() == 0;
-        if (!untouched) {
+        if (!FirstStart.isPending(log, state.applied())) {
             Bootstrap restart = restart(log, state);
             if (cluster.forceNewCluster()) {
                 ForcedCluster.write(log, state, restart.identity);
@@ -89,7 +90,7 @@ public record Bootstrap(Identity identity, List<Peer> firstMembers, ConfState co
         Identity identity = new Identity(running.clusterId(), self.id());
         take(log, identity);
         LOG.log(INFO, "joining existing cluster", about(identity));
-        return new Bootstrap(identity, List.of(), ConfState.EMPTY);
+        return new Bootstrap(identity, List.of(), ConfState.EMPTY, running.members());
     }
 
     /**
@@ -116,15 +117,6 @@ public record Bootstrap(Identity identity, List<Peer> firstMembers, ConfState co
                 Long.toHexString(identity.clusterId()));
     }
 
-    /** The peers to connect to at first: the members, or those that will be. */
-    public static List<Member> firstPeers(
-            NodeConfig config, ClusterSettings cluster, StateMachine state) {
-        if (!state.members().isEmpty()) {
-            return state.members();
-        }
-        return cluster.join().map(RunningCluster::members).orElseGet(() -> initialMembers(config));
-    }
-
     /** The members of a new cluster with their ids, ascending. */
     public static List<Member> initialMembers(NodeConfig config) {
         return MemberIds.founders(config.initialCluster(), config.token());
@@ -137,7 +129,7 @@ public record Bootstrap(Identity identity, List<Peer> firstMembers, ConfState co
         LOG.log(INFO, "starting local member", about(identity));
         List<Peer> peers =
                 members.stream().map(m -> new Peer(m.id(), MemberJson.write(m))).toList();
-        return new Bootstrap(identity, peers, ConfState.EMPTY);
+        return new Bootstrap(identity, peers, ConfState.EMPTY, members);
     }
 
     private static Identity identity(NodeConfig config, List<Member> members) {
@@ -180,6 +172,16 @@ public record Bootstrap(Identity identity, List<Peer> firstMembers, ConfState co
                             + " back that belongs to this state, or start from a snapshot",
                     applied.index());
         }
+        // Before the log is reset, so that a foreign state costs no entries. A member that was
+        // removed starts once more, to say so (EX-03).
+        if (!members.isEmpty()
+                && !isKnown(state, identity.memberId())
+                && !mayPrecedeOwnAddition(log, state, identity.memberId())) {
+            throw corrupt(
+                    "the log is of %s, which is no member of the cluster in the state at index %d;"
+                            + " put log and state of one member together, or add this one anew",
+                    text(identity), applied.index());
+        }
         if (applied.index() > log.lastIndex() || isInstalledOver(log, applied)) {
             // I5: a crash between the install of a snapshot and the reset of the log.
             LOG.log(
@@ -189,15 +191,6 @@ public record Bootstrap(Identity identity, List<Peer> firstMembers, ConfState co
             log.reset(applied.index(), applied.term());
         }
         checkConnected(log, applied);
-        boolean member = members.stream().anyMatch(m -> m.id() == identity.memberId());
-        // A member that was removed starts once more, to say so (EX-03). One that joined knows
-        // nobody before the entries that made the cluster have come.
-        if (!members.isEmpty() && !member && !state.isRemovedMember(identity.memberId())) {
-            throw corrupt(
-                    "the log is of %s, which is no member of the cluster in the state at index %d;"
-                            + " put log and state of one member together, or add this one anew",
-                    text(identity), applied.index());
-        }
         LOG.log(
                 INFO,
                 "restarting local member",
@@ -208,7 +201,43 @@ public record Bootstrap(Identity identity, List<Peer> firstMembers, ConfState co
                         Long.toHexString(identity.memberId()),
                         "commit-index",
                         Math.max(log.hardState().commit(), applied.index())));
-        return new Bootstrap(identity, List.of(), RaftMembership.of(members));
+        return new Bootstrap(identity, List.of(), RaftMembership.of(members), members);
+    }
+
+    /**
+     * Tests whether a state that does not list this member can nevertheless be its own.
+     *
+     * <p>A member that joins applies the cluster's log from the beginning, and its state can be
+     * flushed at any index before the entry that adds it. That entry may not even be in its log
+     * yet. So the state is rejected only on evidence.
+     */
+    private static boolean mayPrecedeOwnAddition(RaftLog log, StateMachine state, long memberId) {
+        Applied applied = state.applied();
+        // Only a snapshot puts the state ahead of the log, and a snapshot lists its receiver.
+        if (applied.index() > log.lastIndex() || isInstalledOver(log, applied)) {
+            return false;
+        }
+        if (log.baseIndex() == 0
+                && additions(log, 1, 1).anyMatch(first -> !isKnown(state, first))) {
+            return false;
+        }
+        // A member campaigns only after it has applied its own addition.
+        return log.hardState().vote() != memberId
+                || additions(log, Math.max(applied.index(), log.baseIndex()) + 1, log.lastIndex())
+                        .anyMatch(id -> id == memberId);
+    }
+
+    /** Returns the IDs of the members that the entries in {@code [first, last]} add. */
+    private static LongStream additions(RaftLog log, long first, long last) {
+        return MembershipChange.read(log, first, last).stream()
+                .filter(Command.MemberAdd.class::isInstance)
+                .mapToLong(change -> ((Command.MemberAdd) change).member().id());
+    }
+
+    /** Tests whether the state lists a member, as current or as removed. */
+    private static boolean isKnown(StateMachine state, long memberId) {
+        return state.isRemovedMember(memberId)
+                || state.members().stream().anyMatch(member -> member.id() == memberId);
     }
 
     /**

@@ -3,14 +3,11 @@ package io.quorate.engine.node.members;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.text.LogFields;
-import io.quorate.engine.raft.ConfChange;
 import io.quorate.engine.raft.ConfChangeCodec;
-import io.quorate.engine.raft.Entry;
 import io.quorate.engine.raft.EntryType;
 import io.quorate.engine.state.Command;
 import io.quorate.engine.state.Member;
 import io.quorate.engine.state.StateMachine;
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.Identity;
 import io.quorate.spi.storage.LogEntry;
@@ -32,8 +29,6 @@ import java.util.TreeMap;
 public final class ForcedCluster {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
-    private static final long READ_BYTES = 4 << 20;
-
     private ForcedCluster() {}
 
     /** Writes the removals, durable on return; nothing when the member is alone already. */
@@ -42,7 +37,7 @@ public final class ForcedCluster {
         Member self = members.get(identity.memberId());
         if (self == null) {
             throw new IllegalArgumentException(
-                    "member %x was removed from the cluster, so it cannot go on with its data; restore a snapshot with etcdutl snapshot restore"
+                    "member %x was removed from the cluster or has not finished joining it, so it cannot go on with its data; restore a snapshot with etcdutl snapshot restore"
                             .formatted(identity.memberId()));
         }
         List<Command> changes = new ArrayList<>();
@@ -85,37 +80,10 @@ public final class ForcedCluster {
 
     /** The members once all of the log is applied, by id. */
     public static Map<Long, Member> lastMembers(RaftLog log, StateMachine state) {
+        List<Command> changes =
+                MembershipChange.read(log, state.applied().index() + 1, log.lastIndex());
         Map<Long, Member> members = new TreeMap<>();
-        state.members().forEach(member -> members.put(member.id(), member));
-        long next = state.applied().index() + 1;
-        while (next <= log.lastIndex()) {
-            for (LogEntry entry : log.read(next, log.lastIndex() + 1, READ_BYTES)) {
-                change(entry, members);
-                next = entry.index() + 1;
-            }
-        }
+        state.membersAfter(changes).forEach(member -> members.put(member.id(), member));
         return members;
-    }
-
-    private static void change(LogEntry entry, Map<Long, Member> members) {
-        EntryType type = EntryType.values()[entry.type()];
-        if (type == EntryType.NORMAL) {
-            return;
-        }
-        Applied at = new Applied(entry.index(), entry.term());
-        ConfChange change =
-                ConfChangeCodec.decode(new Entry(entry.term(), entry.index(), type, entry.data()));
-        switch (MembershipChange.command(change, at)) {
-            case Command.MemberAdd(Member member) -> members.putIfAbsent(member.id(), member);
-            case Command.MemberRemove(long id) -> members.remove(id);
-            case Command.MemberPromote(long id) ->
-                    members.computeIfPresent(id, (key, member) -> voter(member));
-            default -> {}
-        }
-    }
-
-    private static Member voter(Member learner) {
-        return new Member(
-                learner.id(), learner.name(), learner.peerUrls(), learner.clientUrls(), false);
     }
 }

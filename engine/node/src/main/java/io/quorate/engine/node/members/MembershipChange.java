@@ -2,17 +2,24 @@ package io.quorate.engine.node.members;
 
 import io.quorate.engine.node.Version;
 import io.quorate.engine.raft.ConfChange;
+import io.quorate.engine.raft.ConfChangeCodec;
+import io.quorate.engine.raft.Entry;
+import io.quorate.engine.raft.EntryType;
 import io.quorate.engine.state.Command;
 import io.quorate.engine.state.Member;
 import io.quorate.engine.state.MemberJson;
 import io.quorate.spi.storage.Applied;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
 
+import java.util.ArrayList;
 import java.util.List;
 
 /** Membership changes of the log and the commands of the state that they stand for. */
 public final class MembershipChange {
     private static final byte[] NO_CONTEXT = {};
+    private static final long READ_BYTES = 4 << 20;
 
     private MembershipChange() {}
 
@@ -79,6 +86,23 @@ public final class MembershipChange {
         } catch (StorageException.Corruption e) {
             throw unknown(change, at, e);
         }
+    }
+
+    /** Reads the membership changes among the entries {@code [first, last]} of a log, in order. */
+    static List<Command> read(RaftLog log, long first, long last) {
+        List<Command> changes = new ArrayList<>();
+        for (long next = first; next <= last; ) {
+            for (LogEntry entry : log.read(next, last + 1, READ_BYTES)) {
+                EntryType type = EntryType.values()[entry.type()];
+                if (type != EntryType.NORMAL) {
+                    var encoded = new Entry(entry.term(), entry.index(), type, entry.data());
+                    var at = new Applied(entry.index(), entry.term());
+                    changes.add(command(ConfChangeCodec.decode(encoded), at));
+                }
+                next = entry.index() + 1;
+            }
+        }
+        return changes;
     }
 
     private static StorageException.Corruption unknown(

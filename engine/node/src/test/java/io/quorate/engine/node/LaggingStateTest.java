@@ -1,0 +1,150 @@
+package io.quorate.engine.node;
+
+import static io.quorate.engine.node.TestMember.await;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.node.TestCluster.Replica;
+import io.quorate.engine.state.Command;
+import io.quorate.engine.state.EtcdException;
+import io.quorate.engine.state.Member;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+/** Restarts from a state store that was last flushed at an arbitrary index of the log. */
+@Timeout(120)
+final class LaggingStateTest {
+    /** Makes a simulated crash lose everything that is not durable. */
+    private static final RandomGenerator DURABLE_ONLY =
+            new RandomGenerator() {
+                @Override
+                public long nextLong() {
+                    return 0;
+                }
+
+                @Override
+                public int nextInt(int bound) {
+                    return 0;
+                }
+            };
+
+    @Test
+    void learnerRestartsFromAStateFlushedAtAnyIndex() {
+        try (TestCluster cluster = TestCluster.of(1)) {
+            Replica leader = cluster.leader();
+            await(leader.put("key", "before"));
+            Member added = leader.add("http://member:300", true);
+            await(leader.put("key", "after"));
+            var running =
+                    new RunningCluster(leader.node.clusterId(), leader.node.state().members());
+            var log = new SimulatedLog();
+            try (Replica learner =
+                    cluster.startAdded(added, log, new SimulatedStore(), Optional.of(running))) {
+                await(learner.node.ready());
+            }
+            for (long index = 0, last = log.lastIndex(); index <= last; index++) {
+                log = log.crash(DURABLE_ONLY);
+                try (Replica learner =
+                        cluster.startAdded(added, log, stateAt(log, index), Optional.empty())) {
+                    await(learner.node.ready());
+                    assertEquals("after", learner.get("key"), "index " + index);
+                    assertEquals(1, learner.metric("etcd_server_is_learner"), "index " + index);
+                }
+            }
+        }
+    }
+
+    @Test
+    void survivorOfAPairRestartsAloneAfterTheOtherWasRemoved() {
+        try (TestCluster cluster = TestCluster.unstarted(2, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+            for (String name : List.of("a", "b")) {
+                cluster.start(name, new SimulatedLog(), new SimulatedStore());
+            }
+            cluster.awaitReady();
+            Replica survivor = cluster.leader();
+            Replica removed = cluster.followers().getFirst();
+            await(survivor.node.propose(new Command.MemberRemove(removed.id())));
+            long removal = survivor.node.appliedIndex();
+            removed.close();
+            // No further write follows that could carry the commit index.
+            SimulatedLog log = (SimulatedLog) survivor.log;
+            TestCluster.until(() -> log.crash(DURABLE_ONLY).hardState().commit() >= removal);
+            SimulatedLog crashed = log.crash(DURABLE_ONLY);
+            survivor.close();
+
+            Replica restarted = cluster.start(survivor.name, crashed, new SimulatedStore());
+            await(restarted.node.ready());
+            await(restarted.put("key", "value"));
+        }
+    }
+
+    @Test
+    void forceNewClusterIgnoresRejectedChangesWhereverTheStateWasFlushed() {
+        try (TestCluster cluster = TestCluster.unstarted(1, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+            var log = new SimulatedLog();
+            try (Replica first = cluster.start("a", log, new SimulatedStore())) {
+                await(first.node.ready());
+                await(first.put("key", "value"));
+                var lastVoter = new Command.MemberRemove(first.id());
+                assertThrows(EtcdException.class, () -> await(first.node.propose(lastVoter)));
+                await(
+                        first.node.propose(
+                                new Command.MemberAdd(
+                                        new Member(
+                                                7,
+                                                "",
+                                                List.of("http://member:7"),
+                                                List.of(),
+                                                false))));
+                first.node.forgoHandover();
+            }
+            for (long index = 0; index <= log.lastIndex(); index++) {
+                SimulatedLog copy = log.crash(DURABLE_ONLY);
+                try (Replica forced = cluster.startForced("a", copy, stateAt(copy, index))) {
+                    await(forced.node.ready());
+                    assertEquals("value", forced.get("key"), "index " + index);
+                    assertEquals(1, forced.node.state().members().size(), "index " + index);
+                }
+            }
+        }
+    }
+
+    @Test
+    void foreignStateAheadOfTheLogIsRejectedAndTheLogIsKept() {
+        var foreign = new SimulatedStore();
+        try (var member = new TestMember(new SimulatedLog(), foreign).ready()) {
+            for (int i = 0; i < 10; i++) await(member.put("key", "value"));
+        }
+        NodeConfig config = TestMember.named("x", Map.of("x", List.of("http://x:1")), "t");
+        var log = new SimulatedLog();
+        try (var member = new TestMember(config, log, new SimulatedStore()).ready()) {
+            await(member.put("key", "value"));
+        }
+        SimulatedLog own = log.crash(DURABLE_ONLY);
+        var rejection =
+                assertThrows(
+                        StorageException.Corruption.class,
+                        () -> new TestMember(config, own, foreign.crash(DURABLE_ONLY)));
+        assertTrue(rejection.getMessage().contains("is no member"), rejection.getMessage());
+        assertEquals(0, own.crash(DURABLE_ONLY).baseIndex());
+    }
+
+    /** Returns a state store that has applied the log up to and including an index. */
+    private static SimulatedStore stateAt(SimulatedLog log, long index) {
+        var store = new SimulatedStore();
+        try (StateMachine state = StateMachine.open(store)) {
+            Replay.run(log, index, state, command -> true);
+        }
+        return store;
+    }
+}
