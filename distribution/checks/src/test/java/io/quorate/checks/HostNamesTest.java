@@ -18,6 +18,7 @@ import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -98,6 +99,34 @@ final class HostNamesTest {
             assertEquals(0, pages.exit(), pages::err);
             assertTrue(pages.out().contains(urlOfB), pages::out);
         }
+        assertHttpClientsReach(List.of(a, b), environment);
+    }
+
+    /** One of the members is a follower, which forwards the renewal to the leader's peer URL. */
+    private static void assertHttpClientsReach(
+            List<Member> cluster, Map<String, String> environment) throws Exception {
+        post(cluster.getFirst(), "/v3/lease/grant", "{\"ID\":7,\"TTL\":600}");
+        for (Member member : cluster) {
+            String renewed = post(member, "/v3/lease/keepalive", "{\"ID\":7}");
+            assertTrue(renewed.contains("\"TTL\":\"600\""), renewed);
+        }
+        Map<String, String> v2 = new HashMap<>(environment);
+        v2.put("ETCDCTL_API", "2");
+        List<String> set = new ArrayList<>(List.of(Binaries.ownEtcdctl().toString(), "--no-sync"));
+        set.add("--endpoints=https://stack_etcd1:" + cluster.getFirst().clientPort());
+        set.addAll(List.of("--timeout=60s", "--total-timeout=60s", "set", "k", "v"));
+        Exec.Outcome written = Exec.run(set, v2, "");
+        assertEquals("v\n", written.out(), written::err);
+    }
+
+    private static String post(Member member, String path, String json) throws Exception {
+        String authority = "stack_etcd1:" + member.clientPort();
+        List<String> curl = new ArrayList<>(List.of("curl", "-sS", "--noproxy", "*", "-d", json));
+        curl.addAll(List.of("--cacert", keys().ca(), "--resolve", authority + ":127.0.0.1"));
+        curl.add("https://" + authority + path);
+        Exec.Outcome response = Exec.run(curl, Map.of(), "");
+        assertEquals(0, response.exit(), response::err);
+        return response.out();
     }
 
     /** The gateway dials once per client connection, so a cached result would show at once. */

@@ -47,14 +47,6 @@ final class OutgoingSockets extends SSLSocketFactory {
         return createSocket(host.getHostAddress(), port, from, fromPort);
     }
 
-    /** Not connected yet; HttpsURLConnection then connects it by itself. */
-    @Override
-    public Socket createSocket() throws IOException {
-        SSLSocket socket = (SSLSocket) contexts.client().getSocketFactory().createSocket();
-        socket.setSSLParameters(contexts.clientParameters());
-        return socket;
-    }
-
     @Override
     public String[] getDefaultCipherSuites() {
         return fresh().getDefaultCipherSuites();
