@@ -54,9 +54,9 @@ final class TxnCommand {
     /** Where the line that is read just now leaves its request. */
     private Optional<RequestOp> read = Optional.empty();
 
-    private TxnCommand(Invocation call) {
-        this.terminal = call.terminal();
-        this.prompts = call.flags().on("interactive");
+    TxnCommand(Terminal terminal, boolean prompts) {
+        this.terminal = terminal;
+        this.prompts = prompts;
     }
 
     static Command command() {
@@ -74,7 +74,8 @@ final class TxnCommand {
             throw Exit.badArguments("txn command does not accept argument");
         }
         Session session = Session.open(call);
-        TxnRequest request = new TxnCommand(call).readRequest();
+        TxnRequest request =
+                new TxnCommand(call.terminal(), call.flags().on("interactive")).readRequest();
         try (Cluster cluster = session.patientCluster()) {
             boolean reads = onlyReads(request);
             session.printer()
@@ -91,7 +92,7 @@ final class TxnCommand {
         return all.stream().allMatch(RequestOp::hasRequestRange);
     }
 
-    private TxnRequest readRequest() {
+    TxnRequest readRequest() {
         TxnRequest.Builder request = TxnRequest.newBuilder();
         prompt("compares:");
         for (String line = line(); !line.isEmpty(); line = line()) {

@@ -19,6 +19,11 @@ import java.util.stream.Stream;
  */
 public final class Fuzzer {
     private static final String SANITIZERS = "com.code_intelligence.jazzer.sanitizers.";
+
+    /** Tracing the comparisons of "did you mean" hints would take most of a target's time. */
+    private static final String EDIT_DISTANCE =
+            "io.quorate.api.text.Nearest:io.quorate.cli.Suggestions";
+
     private static final Pattern EXECUTIONS = Pattern.compile("executed_units: (\\d+)");
     private static final Pattern COVERAGE = Pattern.compile(" cov: (\\d+)");
 
@@ -166,6 +171,8 @@ public final class Fuzzer {
                         "--disabled_hooks=" + SANITIZERS + "ServerSideRequestForgery",
                         "--instrumentation_includes=io.quorate.**",
                         "--custom_hook_includes=io.quorate.**",
+                        "--instrumentation_excludes=" + EDIT_DISTANCE,
+                        "--custom_hook_excludes=" + EDIT_DISTANCE,
                         "--reproducer_path=" + directory,
                         "-artifact_prefix=" + findings + "/",
                         "-timeout=20",

@@ -24,15 +24,14 @@ record MemberAnswer(WatchResponse fields, WatchEvents events) {
     static MemberAnswer parse(byte[] message) throws InvalidProtocolBufferException {
         try {
             int end = 0;
-            int lastEvent = -1;
+            boolean hasEvents = false;
             CodedInputStream in = CodedInputStream.newInstance(message);
             while (!in.isAtEnd()) {
-                int at = in.getTotalBytesRead();
                 int tag = in.readTag();
                 in.skipField(tag);
                 if (tag == WatchEvents.TAG) {
-                    lastEvent = at;
-                } else if (lastEvent >= 0) {
+                    hasEvents = true;
+                } else if (hasEvents) {
                     throw new InvalidProtocolBufferException("events are not the last field");
                 } else {
                     end = in.getTotalBytesRead();
@@ -40,11 +39,9 @@ record MemberAnswer(WatchResponse fields, WatchEvents events) {
             }
             return new MemberAnswer(
                     WatchResponse.parser().parseFrom(message, 0, end),
-                    lastEvent < 0
-                            ? WatchEvents.NONE
-                            : WatchEvents.of(
-                                    Arrays.copyOfRange(message, end, message.length),
-                                    lastEvent - end));
+                    hasEvents
+                            ? WatchEvents.of(Arrays.copyOfRange(message, end, message.length))
+                            : WatchEvents.NONE);
         } catch (InvalidProtocolBufferException e) {
             throw e;
         } catch (IOException e) {

@@ -33,10 +33,15 @@ final class WatchEvents {
 
     /**
      * @param fields one event after the other, at least one
-     * @param lastAt where the last one begins
+     * @throws IOException if any event has no readable revision
      */
-    static WatchEvents of(byte[] fields, int lastAt) throws IOException {
-        return new WatchEvents(fields, revisionAt(fields, 0), revisionAt(fields, lastAt));
+    static WatchEvents of(byte[] fields) throws IOException {
+        long first = revisionAt(fields, 0);
+        long last = first;
+        for (int at = fieldSize(fields, 0); at < fields.length; at += fieldSize(fields, at)) {
+            last = revisionAt(fields, at);
+        }
+        return new WatchEvents(fields, first, last);
     }
 
     boolean isEmpty() {
@@ -75,7 +80,7 @@ final class WatchEvents {
             }
             return new WatchEvents(Arrays.copyOfRange(fields, at, fields.length), found, last);
         } catch (IOException e) {
-            throw new AssertionError("the last event was read before", e);
+            throw new AssertionError("all events were read before", e);
         }
     }
 

@@ -8,6 +8,9 @@ import io.quorate.launcher.Flag.Type;
 
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.composer.Composer;
+import org.snakeyaml.engine.v2.events.CollectionEndEvent;
+import org.snakeyaml.engine.v2.events.CollectionStartEvent;
+import org.snakeyaml.engine.v2.events.Event;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
@@ -45,6 +48,8 @@ final class ConfigFile {
                     "raft-read-timeout",
                     "raft-write-timeout");
 
+    private static final int DEPTH_MAX = 100;
+
     private final Path path;
     private final Log log;
     private final Values values = new Values();
@@ -79,6 +84,7 @@ final class ConfigFile {
                             .setLabel(path.toString())
                             .setAllowDuplicateKeys(true)
                             .build();
+            checkDepth(new ParserImpl(settings, new StreamReader(settings, text)));
             StreamReader reader = new StreamReader(settings, text);
             return new Composer(settings, new ParserImpl(settings, reader)).getSingleNode();
         } catch (MarkedYamlEngineException e) {
@@ -98,6 +104,19 @@ final class ConfigFile {
         } catch (YamlEngineException e) {
             throw new ConfigException(
                     "error converting YAML to JSON: yaml: " + e.getMessage().replace('\n', ' '), e);
+        }
+    }
+
+    /** The composer is recursive and has no depth limit of its own. */
+    private void checkDepth(ParserImpl events) {
+        for (int depth = 0; events.hasNext(); ) {
+            Event event = events.next();
+            if (event instanceof CollectionEndEvent) depth--;
+            if (event instanceof CollectionStartEvent && ++depth > DEPTH_MAX) {
+                throw new ConfigException(
+                        "error converting YAML to JSON: %s is nested more than %d levels deep"
+                                .formatted(path, DEPTH_MAX));
+            }
         }
     }
 

@@ -92,8 +92,12 @@ record YamlScalar(Kind kind, String text) {
 
     /** Digits alone where that is exact, as JSON prints it; a huge exponent stays as it is. */
     private static String number(String digits) {
-        BigDecimal number = new BigDecimal(digits);
-        BigDecimal shortest = number.stripTrailingZeros();
+        BigDecimal shortest;
+        try {
+            shortest = new BigDecimal(digits).stripTrailingZeros();
+        } catch (NumberFormatException | ArithmeticException exponentOutOfRange) {
+            return digits;
+        }
         boolean whole = shortest.scale() <= 0 && shortest.scale() > -21;
         return whole ? shortest.toBigInteger().toString() : digits;
     }

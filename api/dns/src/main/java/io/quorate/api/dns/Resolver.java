@@ -68,10 +68,11 @@ public final class Resolver {
     public List<Service> services(boolean secure, String service, String name, String domain)
             throws DnsException {
         String label = "_" + service + (secure ? "-ssl" : "") + (name.isEmpty() ? "" : "-" + name);
-        return records(label + "._tcp." + domain, "SRV").stream()
-                .map(record -> Service.parse(secure, record))
-                .sorted(Service.ORDER)
-                .toList();
+        List<Service> services = new ArrayList<>();
+        for (String record : records(label + "._tcp." + domain, "SRV")) {
+            services.add(Service.parse(secure, record));
+        }
+        return services.stream().sorted(Service.ORDER).toList();
     }
 
     /**

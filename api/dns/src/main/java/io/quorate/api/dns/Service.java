@@ -19,9 +19,16 @@ public record Service(boolean secure, int priority, int weight, String host, int
                     .thenComparing(Service::host)
                     .thenComparing(Service::port);
 
-    /** From {@code priority weight port host.}. */
-    static Service parse(boolean secure, String record) {
+    /**
+     * From {@code priority weight port host.}.
+     *
+     * @throws DnsException if the record has another form
+     */
+    static Service parse(boolean secure, String record) throws DnsException {
         String[] fields = record.split(" ");
+        if (!record.matches("(\\d{1,5} ){3}\\S.*") || Integer.parseInt(fields[2]) > 65_535) {
+            throw new DnsException("malformed SRV record \"" + record + "\"", true);
+        }
         return new Service(
                 secure,
                 Integer.parseInt(fields[0]),

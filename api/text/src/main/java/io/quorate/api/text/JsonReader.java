@@ -28,11 +28,18 @@ public final class JsonReader {
     /** So that a hostile text does not use up the stack. */
     private static final int DEPTH_MAX = 50;
 
+    /**
+     * Bounds the stack of callers that read a recursive structure. A directory of the v2 API takes
+     * two levels.
+     */
+    private static final int NESTING_MAX = 4096;
+
     private static final Pattern WORD =
             Pattern.compile("true|false|null|-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][-+]?[0-9]+)?");
 
     private final String text;
     private int at;
+    private int nesting;
 
     public JsonReader(String text) {
         this.text = text;
@@ -101,8 +108,7 @@ public final class JsonReader {
 
     /** Goes into an object; whether it has a field. */
     public boolean beginObject() {
-        expect('{');
-        return !accept('}');
+        return begin('{', '}');
     }
 
     /** After the value of a field: whether there is another one. */
@@ -119,8 +125,7 @@ public final class JsonReader {
 
     /** Goes into an array; whether it has an element. */
     public boolean beginArray() {
-        expect('[');
-        return !accept(']');
+        return begin('[', ']');
     }
 
     /** After an element: whether there is another one. */
@@ -194,8 +199,18 @@ public final class JsonReader {
         if (!text.substring(at).isBlank()) throw unlike("the end");
     }
 
-    private boolean more(char end) {
+    private boolean begin(char start, char end) {
+        expect(start);
         if (accept(end)) return false;
+        if (++nesting > NESTING_MAX) throw unlike("less depth");
+        return true;
+    }
+
+    private boolean more(char end) {
+        if (accept(end)) {
+            nesting--;
+            return false;
+        }
         expect(',');
         return true;
     }

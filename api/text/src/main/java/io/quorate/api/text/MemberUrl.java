@@ -56,6 +56,8 @@ public final class MemberUrl {
             String last = parsed.local() ? "path" : "port";
             throw new BadValue("URL must end after its " + last + ": " + text);
         }
+        // The canonical form is stored and replicated, so it must be valid too.
+        if (!parsed.text.equals(text)) GoUrl.parse(parsed.text);
         return parsed;
     }
 

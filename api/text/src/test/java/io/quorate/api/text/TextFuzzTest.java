@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
-/** Fuzz targets for the JSON reader and for Go's text forms. */
+/** Fuzz targets for the JSON reader, URLs and Go's text forms. */
 class TextFuzzTest {
     @FuzzTarget(rejects = IllegalArgumentException.class)
     void json(byte[] input) {
@@ -23,6 +23,24 @@ class TextFuzzTest {
 
     static List<String> jsonSeeds() {
         return List.of("{\"a\":[1,-2.5e3,true,null],\"b\":{\"c\":\"\\u00e9\\n\"}}", "[[],{}]");
+    }
+
+    @FuzzTarget(rejects = BadValue.class, saveGenerated = false)
+    void url(byte[] input) {
+        for (MemberUrl url : MemberUrl.parseList(new String(input, StandardCharsets.UTF_8))) {
+            MemberUrl again = assertDoesNotThrow(() -> MemberUrl.parse(url.text()));
+            assertEquals(url, again);
+            assertEquals(url.hostPort(), again.hostPort());
+            assertDoesNotThrow(url::authority);
+            assertDoesNotThrow(url::serverName);
+        }
+    }
+
+    static List<String> urlSeeds() {
+        return List.of(
+                "http://stack_etcd1:2380,https://[fe80::1%25eth0]:2379",
+                "https://user:pass@b\u00fccher.example:1",
+                "unix://localhost:2379,unixs:///run/etcd%20a.sock");
     }
 
     /** The first byte selects the parser. */

@@ -61,7 +61,7 @@ final class Block {
         byte[] read(long offset, int length);
     }
 
-    /** The bytes as {@link #check} found them good. */
+    /** Wraps bytes that passed {@link #check} and {@link #isWellFormed}. */
     Block(byte[] bytes) {
         this.bytes = bytes;
         middleCount = int32(bytes, bytes.length - TRAILER_BYTES);
@@ -98,6 +98,34 @@ final class Block {
     static boolean check(byte[] bytes, long table, long offset) {
         int length = bytes.length - 4;
         return crc(bytes, length, table, offset) == int32(bytes, length);
+    }
+
+    /** Whether all counts, offsets and lengths stay inside the block and its middles. */
+    static boolean isWellFormed(byte[] bytes) {
+        if (bytes.length < TRAILER_BYTES) return false;
+        Block block = new Block(bytes);
+        long tables = (long) MIDDLE_BYTES * block.middleCount + 4L * block.count;
+        if (block.middleCount < 0 || block.count < 1 || tables > bytes.length - TRAILER_BYTES) {
+            return false;
+        }
+        for (int entry = 0; entry < block.count; entry++) {
+            if (!block.fits(block.at(entry))) return false;
+        }
+        return true;
+    }
+
+    private boolean fits(int at) {
+        if (at < 0 || at > offsets - 8) return false;
+        int keyLength = int32(bytes, at);
+        long length = int32(bytes, at + 4);
+        long end = at + 8L + keyLength + (length < -1 ? ENDS_BYTES : Math.max(length, 0));
+        if (keyLength < 0 || end > offsets) return false;
+        if (length >= -1) return true;
+        int middle = int32(bytes, (int) end - 8);
+        int from = int32(bytes, (int) end - 4);
+        long rest = -length - HEAD_BYTES - TAIL_BYTES;
+        if (middle < 0 || middle >= middleCount || from < 0 || rest < 0) return false;
+        return from + rest <= int32(bytes, middles + MIDDLE_BYTES * middle + 8);
     }
 
     int count() {

@@ -89,6 +89,7 @@ record Manifest(Applied applied, long nextTableId, long[] liveBytes, List<TableR
         long[] live = new long[KEYSPACES];
         for (int i = 0; i < KEYSPACES; i++) live[i] = bytes.getLong();
         int count = bytes.getInt();
+        if (16L * count != crcAt - bytes.position()) throw damaged(path);
         List<TableRef> tables = new ArrayList<>();
         for (int i = 0; i < count; i++) tables.add(new TableRef(bytes.getLong(), bytes.getLong()));
         return new Manifest(applied, nextTableId, live, tables);

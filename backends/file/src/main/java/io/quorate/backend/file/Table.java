@@ -27,6 +27,9 @@ final class Table {
         }
     }
 
+    /** Offset, length and key length of one block. */
+    private static final int INDEX_ENTRY_BYTES = 16;
+
     private final Path path;
     private final long id;
     private final long bytes;
@@ -222,14 +225,17 @@ final class Table {
 
     private void parseIndex(ByteBuffer index) {
         while (index.hasRemaining()) {
+            requireIndexBytes(index, 2 + Integer.BYTES);
             int keyspace = Byte.toUnsignedInt(index.get());
             boolean cleared = index.get() != 0;
             int count = index.getInt();
             byte[] lastKey = key(index);
+            requireIndexBytes(index, (long) count * INDEX_ENTRY_BYTES);
             byte[][] firstKeys = new byte[count][];
             long[] offsets = new long[count];
             int[] lengths = new int[count];
             for (int i = 0; i < count; i++) {
+                requireIndexBytes(index, INDEX_ENTRY_BYTES);
                 offsets[i] = index.getLong();
                 lengths[i] = index.getInt();
                 firstKeys[i] = key(index);
@@ -238,24 +244,37 @@ final class Table {
         }
     }
 
-    private static byte[] key(ByteBuffer from) {
-        byte[] key = new byte[from.getInt()];
+    private void requireIndexBytes(ByteBuffer index, long count) {
+        if (count < 0 || count > index.remaining()) {
+            throw damaged(path, "has a malformed index", null);
+        }
+    }
+
+    private byte[] key(ByteBuffer from) {
+        requireIndexBytes(from, Integer.BYTES);
+        int length = from.getInt();
+        requireIndexBytes(from, length);
+        byte[] key = new byte[length];
         from.get(key);
         return key;
     }
 
     private Block block(Keyspaces blocks, int at, boolean caching) {
-        return new Block(bytes(blocks.offsets[at], blocks.lengths[at], caching));
+        return new Block(bytes(blocks.offsets[at], blocks.lengths[at], caching, true));
     }
 
     private byte[] cachedBytes(long offset, int length) {
         return bytes(offset, length, true);
     }
 
-    /** A block, or a middle, as it was written. */
     private byte[] bytes(long offset, int length, boolean caching) {
+        return bytes(offset, length, caching, false);
+    }
+
+    /** A block, or a middle, as it was written. */
+    private byte[] bytes(long offset, int length, boolean caching, boolean isBlock) {
         byte[] cached = caching ? cache.get(id, offset) : null;
-        if (cached != null) return cached;
+        if (cached != null && cached.length == length) return cached;
         byte[] read;
         try {
             read = read(offset, length);
@@ -263,11 +282,17 @@ final class Table {
             throw StorageException.of("cannot read " + path, e);
         }
         if (!Block.check(read, id, offset)) throw damaged(path, "is damaged at " + offset, null);
+        if (isBlock && !Block.isWellFormed(read)) {
+            throw damaged(path, "has a malformed block at " + offset, null);
+        }
         if (caching) cache.put(id, offset, read);
         return read;
     }
 
     private byte[] read(long offset, int length) throws IOException {
+        if (offset < 0 || length < Integer.BYTES || offset > bytes - length) {
+            throw damaged(path, "refers to " + length + " bytes at " + offset, null);
+        }
         ByteBuffer target = ByteBuffer.allocate(length);
         while (target.hasRemaining()) {
             int count = channel.read(target, offset + target.position());
@@ -354,7 +379,7 @@ final class Table {
         }
 
         private byte[] middle(long offset, int length) {
-            if (offset != middleOffset) {
+            if (middle == null || offset != middleOffset || length != middle.length) {
                 middle = bytes(offset, length, caching);
                 middleOffset = offset;
             }

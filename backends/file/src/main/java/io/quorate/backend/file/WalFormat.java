@@ -173,6 +173,23 @@ final class WalFormat {
         return crc(buffer, at, fileOffset, length) == buffer.getInt(at + 4);
     }
 
+    /** Whether a whole record has the payload that its kind needs, with log indexes in range. */
+    static boolean isWellFormed(ByteBuffer buffer, int at) {
+        int longs = buffer.getInt(at) / Long.BYTES - 1;
+        return switch (kind(buffer, at)) {
+            case ENTRY -> dataLength(buffer, at) >= 0;
+            case HARD_STATE -> longs >= 3;
+            case IDENTITY -> longs >= 2;
+            case BASE, RESET -> longs >= 2 && isIndex(longs(buffer, at, 1)[0]);
+            case SEGMENT -> longs >= 11 && isIndex(SegmentStart.read(buffer, at).lastIndex());
+            default -> true;
+        };
+    }
+
+    private static boolean isIndex(long number) {
+        return number >= 0 && number < Long.MAX_VALUE;
+    }
+
     /** Says of the record at {@code at} that it is the last of its group. */
     static void markEndOfGroup(ByteBuffer buffer, int at, long fileOffset) {
         buffer.putLong(at + 16, buffer.getLong(at + 16) | 2);

@@ -133,6 +133,8 @@ final class WalRecovery {
         for (WalSegment at = tip; at != null; ) {
             chain.addFirst(at);
             others.remove(at);
+            // Each segment is taken once, so a cycle ends the chain like a missing segment.
+            started.remove(at.id);
             at = started.get(start(at).previousId());
         }
         others.sort(Comparator.comparingLong(segment -> segment.id));
@@ -187,7 +189,7 @@ final class WalRecovery {
 
     private void replayInner(WalSegment segment, boolean first, WalFormat.SegmentStart next) {
         long expected = next.previousEnd();
-        if (next.previousId() != segment.id || expected > buffer.limit()) {
+        if (next.previousId() != segment.id || expected < 0 || expected > buffer.limit()) {
             throw corrupt(segment, 0, "does not fit its successor", null);
         }
         buffer.limit((int) expected);
@@ -260,6 +262,9 @@ final class WalRecovery {
 
     private void takeUnit(WalSegment segment, int from, int to, boolean first) {
         for (int at = from; at < to; ) {
+            if (!WalFormat.isWellFormed(buffer, at)) {
+                throw corrupt(segment, at, "has a malformed record", null);
+            }
             switch (WalFormat.kind(buffer, at)) {
                 case WalFormat.ENTRY -> takeEntry(segment, at);
                 case WalFormat.HARD_STATE -> {

@@ -70,11 +70,15 @@ record Mark(long sequence, long fileBytes, int pageBytes, long high, int tailCrc
             Mark mark = decode(bytes.array(), at);
             if (mark != null && (latest == null || mark.sequence > latest.sequence)) latest = mark;
         }
-        if (latest == null || bytes.hasRemaining()) {
+        if (latest == null || !latest.isValid() || bytes.hasRemaining()) {
             throw new StorageException.Corruption(
                     path + " is damaged; restore the member from its peers or from a backup", null);
         }
         return latest;
+    }
+
+    private boolean isValid() {
+        return high >= 0 && XodusSettings.isValidGeometry(fileBytes, pageBytes);
     }
 
     private static Mark decode(byte[] bytes, int at) {

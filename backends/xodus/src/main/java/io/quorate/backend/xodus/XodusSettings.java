@@ -26,7 +26,7 @@ record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
         int pageBytes = (int) settings.bytes("page-bytes", 4 * KIB, KIB, 64 * KIB);
         long cache = settings.bytes("cache-bytes", cacheBytes, 64 * KIB, 1L << 40);
         settings.refuseUnknown();
-        if (Integer.bitCount(pageBytes) != 1 || fileBytes % (64 * KIB) != 0) {
+        if (!isValidGeometry(fileBytes, pageBytes)) {
             throw new IllegalArgumentException(
                     "plugin xodus: page-bytes must be a power of two and file-bytes a multiple of"
                             + " 64KiB; they are "
@@ -35,6 +35,13 @@ record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
                             + fileBytes);
         }
         return new XodusSettings(fileBytes, pageBytes, cache);
+    }
+
+    /** Whether the settings accept these sizes. */
+    static boolean isValidGeometry(long fileBytes, int pageBytes) {
+        boolean page =
+                Integer.bitCount(pageBytes) == 1 && pageBytes >= KIB && pageBytes <= 64 * KIB;
+        return page && fileBytes > 0 && fileBytes <= 1024 * MIB && fileBytes % (64 * KIB) == 0;
     }
 
     /** The longest value that is kept in one piece: many must fit into a file. */

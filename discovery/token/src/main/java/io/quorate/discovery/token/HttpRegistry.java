@@ -57,9 +57,13 @@ final class HttpRegistry implements Registry {
      * @param node that was asked for; empty with an error
      * @param index of the last change that it knows
      */
-    private record Answer(int error, Map<?, ?> node, long index) {
+    record Answer(int error, Map<?, ?> node, long index) {
         Answer {
             if (node == null) throw new IllegalArgumentException("an answer without a node");
+            if (node.get("nodes") instanceof List<?> all
+                    && !all.stream().allMatch(Map.class::isInstance)) {
+                throw new IllegalArgumentException("a node is not a JSON object");
+            }
         }
     }
 
@@ -68,7 +72,7 @@ final class HttpRegistry implements Registry {
      *
      * @param created the index of the change that made it
      */
-    private record Node(String name, String value, long created) {}
+    record Node(String name, String value, long created) {}
 
     @Override
     public Page read() throws Unavailable, InterruptedException {
@@ -159,7 +163,7 @@ final class HttpRegistry implements Registry {
         if (response.status() >= 500) {
             throw new Unavailable("the service answers with " + response.status(), null);
         }
-        return answer(response);
+        return answer(response.status(), response.header("X-Etcd-Index"), response.text());
     }
 
     private Unavailable unavailable(IOException e) {
@@ -174,13 +178,13 @@ final class HttpRegistry implements Registry {
         return new Unavailable(why, e);
     }
 
-    private Answer answer(Response response) {
+    Answer answer(int status, Optional<String> indexHeader, String body) {
         try {
-            Map<?, ?> fields = (Map<?, ?>) JsonReader.parse(response.text());
+            if (!(JsonReader.parse(body) instanceof Map<?, ?> fields)) {
+                throw new IllegalArgumentException("the response is not a JSON object");
+            }
             long index =
-                    response.header("X-Etcd-Index")
-                            .map(Long::parseLong)
-                            .orElseGet(() -> number(fields.get("index")));
+                    indexHeader.map(Long::parseLong).orElseGet(() -> number(fields.get("index")));
             int error = (int) number(fields.get("errorCode"));
             if (error == 0) return new Answer(error, (Map<?, ?>) fields.get("node"), index);
             if (error == KEY_NOT_FOUND || error == NODE_EXISTS) {
@@ -193,12 +197,12 @@ final class HttpRegistry implements Registry {
             throw Meeting.refused(
                     "bad discovery endpoint",
                     "%s answers with %d and no keys of etcd's v2 API; look at --discovery"
-                            .formatted(directory, response.status()));
+                            .formatted(directory, status));
         }
     }
 
     /** Those of a directory, without the hidden ones. */
-    private static List<Node> nodes(Map<?, ?> directory) {
+    static List<Node> nodes(Map<?, ?> directory) {
         List<Node> nodes = new ArrayList<>();
         if (directory.get("nodes") instanceof List<?> all) {
             for (Object each : all) {

@@ -18,6 +18,7 @@ public final class BoltCursor implements Cursor {
     private byte[] key;
     private PageView leaf;
     private int at;
+    private long pagesRead;
 
     /**
      * @param ofBuckets whether the values must be buckets; else none may be
@@ -85,7 +86,7 @@ public final class BoltCursor implements Cursor {
         while (!path.isEmpty()) {
             Frame above = path.peek();
             if (++above.at < above.page.count()) {
-                descend(file.page(above.page.child(above.at)), null);
+                descend(child(above.page, above.at), null);
                 return;
             }
             path.pop();
@@ -100,10 +101,16 @@ public final class BoltCursor implements Cursor {
             int child = from == null ? 0 : Math.max(0, firstAfter(page, from) - 1);
             path.push(new Frame(page, child));
             if (path.size() > DEPTH_MAX) throw page.corrupt("is part of a circle");
-            page = file.page(page.child(child));
+            page = child(page, child);
         }
         leaf = page;
         at = (from == null ? 0 : firstNotBefore(page, from)) - 1;
+    }
+
+    /** Branches that share empty leaves would otherwise make a walk take exponential time. */
+    private PageView child(PageView branch, int element) {
+        if (++pagesRead > file.pages()) throw branch.corrupt("leads to a page more than once");
+        return file.page(branch.child(element));
     }
 
     /** The first element whose key is above the key. */

@@ -56,12 +56,8 @@ public record EtcdDirectory(Tree tree, List<byte[]> requests, List<String> remar
                             + " of another member, or a backup",
                     null);
         }
-        TreeLoader loader = new TreeLoader();
         EtcdMembers members = new EtcdMembers();
-        if (snapshot.isPresent()) {
-            load(snapshot.get(), loader, members);
-        }
-        Tree tree = new Tree(loader);
+        Tree tree = snapshot.map(found -> load(found, members)).orElseGet(Tree::new);
         Position from = snapshot.map(SnapshotFiles.Found::position).orElse(Position.START);
         TreeReplay replay = new TreeReplay(tree, members, inStore.orElse(0));
         long committed = log.replay(from, replay::apply);
@@ -80,9 +76,11 @@ public record EtcdDirectory(Tree tree, List<byte[]> requests, List<String> remar
         return new EtcdDirectory(tree, replay.others(), remarks);
     }
 
-    private static void load(SnapshotFiles.Found snapshot, TreeLoader loader, EtcdMembers members) {
+    private static Tree load(SnapshotFiles.Found snapshot, EtcdMembers members) {
         try {
+            TreeLoader loader = new TreeLoader();
             StoreJson.read(snapshot.store().toStringUtf8(), loader, members::load);
+            return new Tree(loader);
         } catch (IllegalArgumentException e) {
             throw new StorageException.Corruption(
                     "the snapshot of index %d is whole, but no store of etcd 2.3 to 3.4: %s"

@@ -9,6 +9,7 @@ import io.quorate.engine.tree.TreePath;
 
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
@@ -80,7 +81,11 @@ final class StoreJson {
             return false;
         }
         for (boolean more = json.beginObject(); more; more = json.moreFields()) {
-            node(TreePath.child(path, json.name()));
+            String name = json.name();
+            if (name.isEmpty() || name.contains("/") || name.equals(".") || name.equals("..")) {
+                throw new IllegalArgumentException("invalid node name \"" + name + "\" in " + path);
+            }
+            node(TreePath.child(path, name));
         }
         return true;
     }
@@ -89,7 +94,11 @@ final class StoreJson {
         if (time.equals(NEVER)) {
             return 0;
         }
-        Instant instant = OffsetDateTime.parse(time).toInstant();
-        return TimeUnit.SECONDS.toNanos(instant.getEpochSecond()) + instant.getNano();
+        try {
+            Instant instant = OffsetDateTime.parse(time).toInstant();
+            return TimeUnit.SECONDS.toNanos(instant.getEpochSecond()) + instant.getNano();
+        } catch (DateTimeParseException e) {
+            throw new IllegalArgumentException("invalid ExpireTime: " + e.getMessage(), e);
+        }
     }
 }

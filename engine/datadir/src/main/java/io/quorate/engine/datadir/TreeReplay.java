@@ -58,7 +58,7 @@ final class TreeReplay {
                 case CONF_CHANGE_V2, UNRECOGNIZED ->
                         throw new InvalidProtocolBufferException("an entry of an unknown kind");
             }
-        } catch (InvalidProtocolBufferException e) {
+        } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
             throw new StorageException.Corruption(
                     "entry %d of the log is none that etcd 2.3 to 3.4 reads: %s"
                             .formatted(entry.getIndex(), e.getMessage()),

@@ -38,7 +38,7 @@ final class EtcdFiles {
     }
 
     private void begin() {
-        record(Record.Kind.CRC, null);
+        record(Record.Kind.CRC, new byte[0]);
         record(Record.Kind.METADATA, Metadata.newBuilder().setNodeId(1).setClusterId(2).build());
     }
 
@@ -106,23 +106,31 @@ final class EtcdFiles {
                         .setData(ByteString.copyFromUtf8(json))
                         .setPosition(Snapshot.Position.newBuilder().setIndex(index).setTerm(term))
                         .build();
+        String name = "%016x-%016x.snap".formatted(term, index);
+        return snapshotFile(name, snapshot.toByteArray()).mark(index, term);
+    }
+
+    /** Writes a snapshot file with the given content and a valid checksum. */
+    EtcdFiles snapshotFile(String name, byte[] content) throws IOException {
         RollingCrc sum = new RollingCrc();
-        sum.update(snapshot.toByteArray());
+        sum.update(content);
+        var wrapped = SnapshotFile.newBuilder().setCrc(sum.sum());
         Files.write(
-                snap.resolve("%016x-%016x.snap".formatted(term, index)),
-                SnapshotFile.newBuilder()
-                        .setCrc(sum.sum())
-                        .setData(snapshot.toByteString())
-                        .build()
-                        .toByteArray());
-        return mark(index, term);
+                snap.resolve(name),
+                wrapped.setData(ByteString.copyFrom(content)).build().toByteArray());
+        return this;
     }
 
     private EtcdFiles record(Record.Kind kind, MessageLite content) {
+        return record(kind, content.toByteArray());
+    }
+
+    /** Appends a record with the given data and a valid checksum. */
+    EtcdFiles record(Record.Kind kind, byte[] data) {
         Record.Builder record = Record.newBuilder().setKind(kind);
-        if (content != null) {
-            crc.update(content.toByteArray());
-            record.setData(content.toByteString());
+        if (kind != Record.Kind.CRC) {
+            crc.update(data);
+            record.setData(ByteString.copyFrom(data));
         }
         byte[] bytes = record.setCrc(crc.sum()).build().toByteArray();
         int padding = -bytes.length & 7;

@@ -5,6 +5,7 @@ import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.text.LogFields;
 import io.quorate.engine.raft.Message;
+import io.quorate.engine.raft.PeerMessages;
 import io.quorate.engine.raft.Snapshot;
 import io.quorate.engine.state.Member;
 import io.quorate.engine.state.StateMachine;
@@ -297,12 +298,13 @@ final class Peers implements PeerSender, AutoCloseable {
         private void decode(long from, byte[] bytes, List<Message> target) {
             try {
                 Message message = MessageCodec.decode(bytes);
+                PeerMessages.validate(message, false);
                 if (message.to() == identity.memberId()) {
                     appends.received(message, bytes.length);
                     target.add(message);
                 }
             } catch (IllegalArgumentException e) {
-                once(from, "dropped a message that this release does not know: " + e.getMessage());
+                once(from, "dropped an invalid or unknown Raft message: " + e.getMessage());
             }
         }
 
@@ -350,10 +352,9 @@ final class Peers implements PeerSender, AutoCloseable {
         private Message message(byte[] header) throws IOException {
             try {
                 Message message = MessageCodec.decode(header);
-                if (message.to() == identity.memberId() && message.snapshot() != null) {
-                    return message;
-                }
-                throw new IOException("a snapshot without its message");
+                PeerMessages.validate(message, true);
+                if (message.to() == identity.memberId()) return message;
+                throw new IOException("the snapshot is addressed to another member");
             } catch (IllegalArgumentException e) {
                 throw new IOException(e.getMessage(), e);
             }

@@ -1,9 +1,12 @@
 package io.quorate.engine.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.metrics.MetricRegistry;
+import io.quorate.engine.raft.Message;
+import io.quorate.engine.raft.MessageType;
 import io.quorate.engine.state.Member;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.spi.storage.Identity;
@@ -15,7 +18,10 @@ import io.quorate.spi.transport.Transport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -64,6 +70,59 @@ final class PeersTest {
             assertEquals(List.of(caller), transport.dialled);
             peers.close();
         }
+    }
+
+    @Test
+    void invalidMessagesDoNotReachRaft() throws Exception {
+        List<Event> events = new ArrayList<>();
+        List<PeerHandler> handlers = new ArrayList<>();
+        try (StateMachine state =
+                        StateMachine.open(
+                                new MemoryStorageProvider().openState(TestStorage.env(null)));
+                Peers _ =
+                        new Peers(
+                                new Identity(7, 1),
+                                List.of("http://member:1"),
+                                state,
+                                events::add,
+                                () -> {},
+                                new DiskSpace(1, List::of, alarm -> null, () -> {}),
+                                new NodeMetrics(new MetricRegistry()).snapshots,
+                                () -> 0,
+                                (clusterId, self, handler) -> {
+                                    handlers.add(handler);
+                                    return new Recorded();
+                                })) {
+            PeerHandler handler = handlers.getFirst();
+            byte[] heartbeat = encode(MessageType.HEARTBEAT);
+            handler.received(2, encode(MessageType.BEAT));
+            handler.received(2, encode(MessageType.SNAP));
+            assertThrows(
+                    IOException.class,
+                    () -> handler.takeSnapshot(2, heartbeat, InputStream.nullInputStream()));
+            assertEquals(List.of(), events);
+            handler.received(2, heartbeat);
+            assertEquals(1, events.size());
+        }
+    }
+
+    private static byte[] encode(MessageType type) {
+        return MessageCodec.encode(
+                new Message(
+                        type,
+                        1,
+                        2,
+                        1,
+                        0,
+                        0,
+                        List.of(),
+                        0,
+                        0,
+                        null,
+                        false,
+                        0,
+                        new byte[0],
+                        List.of()));
     }
 
     /** Knows whom it was told to dial. */

@@ -115,6 +115,12 @@ final class Leader implements RoleSteps {
     private void stepMember(Message m, Progress member) {
         switch (m.type()) {
             case APP_RESP -> {
+                if (m.index() > log.lastIndex()) {
+                    trace.warn(
+                            "%x ignored MsgAppResp from %x beyond the end of the log",
+                            raft.id, m.from());
+                    return;
+                }
                 member.setRecentlyActive(true);
                 if (m.reject()) appendRejected(m, member);
                 else appendAccepted(m, member);
@@ -169,19 +175,30 @@ final class Leader implements RoleSteps {
         for (int i = 0; i < proposed.size(); i++) {
             var entry = proposed.get(i);
             if (entry.type() == EntryType.NORMAL) continue;
-            var change = ConfChangeCodec.decode(entry);
-            var refusal = refusal(change);
-            if (refusal.isEmpty() || raft.config.disableConfChangeValidation()) {
+            if (acceptsConfChange(entry)) {
                 pendingConfIndex = log.lastIndex() + i + 1;
                 continue;
             }
-            trace.info(
-                    "%x ignoring conf change %s at config %s: %s",
-                    raft.id, change.describe(), raft.tracker.membership(), refusal);
             if (checked == proposed) checked = new ArrayList<>(proposed);
             checked.set(i, new Entry(0, 0, EntryType.NORMAL, NO_DATA));
         }
         return checked;
+    }
+
+    private boolean acceptsConfChange(Entry entry) {
+        ConfChange change;
+        try {
+            change = ConfChangeCodec.decode(entry);
+        } catch (IllegalArgumentException e) {
+            trace.warn("%x ignoring conf change: %s", raft.id, e.getMessage());
+            return false;
+        }
+        var refusal = refusal(change);
+        if (refusal.isEmpty() || raft.config.disableConfChangeValidation()) return true;
+        trace.info(
+                "%x ignoring conf change %s at config %s: %s",
+                raft.id, change.describe(), raft.tracker.membership(), refusal);
+        return false;
     }
 
     /**

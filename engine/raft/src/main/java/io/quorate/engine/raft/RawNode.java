@@ -139,7 +139,8 @@ public final class RawNode {
     /**
      * Takes a message from another member or from this member's storage. Dropped, with a trace
      * line, are messages of local types that do not come from this member's storage, and answers of
-     * strangers, such as a removed member's last ones.
+     * strangers, such as a removed member's last ones. A message from the network must have passed
+     * {@link PeerMessages#validate}.
      *
      * @throws ProposalDroppedException only for proposals, see {@link #propose(byte[])}
      */

@@ -335,6 +335,8 @@ final class RandomWorld {
 
     private void deliver(Message message) {
         note("deliver " + Describe.message(message));
+        // The validator must accept everything that correct members send.
+        PeerMessages.validate(message, message.type() == MessageType.SNAP);
         var to = member(message.to());
         step(to, message);
         if (message.type() == MessageType.SNAP) reportSnapshot(message, true);

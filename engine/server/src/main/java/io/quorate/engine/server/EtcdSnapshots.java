@@ -24,7 +24,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.DateTimeException;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -77,7 +76,7 @@ final class EtcdSnapshots implements SnapshotFormat {
             try (BoltFile file = BoltFile.open(incoming)) {
                 feed(snapshot, file, install);
             }
-        } catch (IllegalArgumentException | DateTimeException e) {
+        } catch (IllegalArgumentException e) {
             throw new IOException("the snapshot is none of etcd 3.5 to 3.7: " + e.getMessage(), e);
         } finally {
             Files.deleteIfExists(incoming);

@@ -35,6 +35,9 @@ final class AuthStore {
     AuthStore(ReadView view) {
         byte[] enabled = view.get(Keyspaces.AUTH, ENABLED);
         byte[] revision = view.get(Keyspaces.AUTH, REVISION);
+        if (revision != null && revision.length != Long.BYTES) {
+            throw Rows.malformed(Keyspaces.AUTH, "authRevision");
+        }
         Map<String, User> users = new HashMap<>();
         each(
                 view,

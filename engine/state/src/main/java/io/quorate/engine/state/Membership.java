@@ -71,7 +71,11 @@ final class Membership {
         try (Cursor cursor = view.cursor(Keyspaces.MEMBERS_REMOVED, null, null, false)) {
             while (cursor.next()) {
                 String id = new String(cursor.key(), StandardCharsets.UTF_8);
-                found.add(Long.parseUnsignedLong(id, 16));
+                try {
+                    found.add(Long.parseUnsignedLong(id, 16));
+                } catch (NumberFormatException e) {
+                    throw Rows.malformed(Keyspaces.MEMBERS_REMOVED, id);
+                }
             }
         }
         return Set.copyOf(found);

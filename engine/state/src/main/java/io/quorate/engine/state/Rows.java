@@ -1,5 +1,6 @@
 package io.quorate.engine.state;
 
+import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
@@ -71,6 +72,14 @@ final class Rows implements AutoCloseable {
                         + HexFormat.of().formatHex(key)
                         + " that the index knows; restore this member from a snapshot or from its"
                         + " peers",
+                null);
+    }
+
+    /** Returns the error for a record that cannot be parsed. */
+    static StorageException malformed(Keyspace keyspace, String key) {
+        return new StorageException.Corruption(
+                "keyspace %s: record \"%s\" is malformed; restore this member from a snapshot or from its peers"
+                        .formatted(keyspace.name(), key),
                 null);
     }
 

@@ -21,6 +21,9 @@ public record Rules(Optional<EtcdPeers> etcd, long since) {
     static Rules of(Meta meta) {
         byte[] row = meta.get(ROW);
         if (row == null) return OWN;
+        if (row.length != Long.BYTES && row.length != 2 * Long.BYTES + Integer.BYTES) {
+            throw Rows.malformed(Keyspaces.META, ROW);
+        }
         ByteBuffer in = ByteBuffer.wrap(row);
         long since = in.getLong();
         return new Rules(

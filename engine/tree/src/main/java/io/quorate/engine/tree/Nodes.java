@@ -64,7 +64,13 @@ final class Nodes {
             way.add(at);
             names.add(path.substring(start, end));
             start = end + 1;
-            at = directory(at.children().get(names.getLast()), path.substring(0, end), index, rows);
+            at =
+                    switch (at.children().get(names.getLast())) {
+                        case null -> newDirectory(path.substring(0, end), index, rows);
+                        case TreeNode.Directory directory -> directory;
+                        case TreeNode.File _ ->
+                                throw new IllegalArgumentException(path + " is below a file");
+                    };
         }
         way.add(at);
         names.add(path.substring(path.lastIndexOf('/') + 1));
@@ -76,10 +82,7 @@ final class Nodes {
         replace(way, names, node);
     }
 
-    private TreeNode.Directory directory(TreeNode there, String path, long index, TreeRows rows) {
-        if (there != null) {
-            return (TreeNode.Directory) there;
-        }
+    private TreeNode.Directory newDirectory(String path, long index, TreeRows rows) {
         var made = new TreeNode.Directory(Children.NONE, 0, index, index);
         keep(path, made, rows);
         return made;

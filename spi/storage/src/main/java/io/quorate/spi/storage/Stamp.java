@@ -104,7 +104,7 @@ public record Stamp(String plugin, StorageProvider.Part part, int format) {
             text = new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8);
         }
         Stamp stamp = parse(text);
-        if (stamp == null || !stamp.text().equals(text)) {
+        if (stamp == null || stamp.format < 1 || !stamp.text().equals(text)) {
             throw new StorageException.Corruption(
                     path + " is damaged; restore the member from its peers or from a backup", null);
         }

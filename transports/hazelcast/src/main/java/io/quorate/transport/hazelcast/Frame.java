@@ -40,7 +40,12 @@ record Frame(long to, Kind kind, ByteBuffer content) {
                 || bytes[Long.BYTES] >= KINDS.length) {
             throw new IOException("somebody else publishes on this topic");
         }
-        return new Frame(buffer.getLong(), KINDS[buffer.get()], buffer);
+        Frame frame = new Frame(buffer.getLong(), KINDS[buffer.get()], buffer);
+        boolean numbered = frame.kind == Kind.DATA || frame.kind == Kind.READ;
+        if (numbered && buffer.remaining() < Integer.BYTES) {
+            throw new IOException("truncated " + frame.kind + " frame");
+        }
+        return frame;
     }
 
     String text() {

@@ -1,0 +1,70 @@
+package io.quorate.api.json;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+
+import io.quorate.api.proto.AlarmRequest;
+import io.quorate.api.proto.MemberAddRequest;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.WatchRequest;
+import io.quorate.fuzz.FuzzTarget;
+
+import java.util.List;
+
+/** Fuzz target for the JSON bodies of the gateway. */
+class GatewayJsonFuzzTest {
+    private static final byte[] NONE = {};
+    private static final List<Message> TYPES =
+            List.of(
+                    TxnRequest.getDefaultInstance(),
+                    WatchRequest.getDefaultInstance(),
+                    MemberAddRequest.getDefaultInstance(),
+                    AlarmRequest.getDefaultInstance());
+    private static final List<GatewayJson> CODECS =
+            TYPES.stream().map(type -> GatewayJson.of(type.getDescriptorForType())).toList();
+
+    /** The first byte selects the message type, and the size of the chunks that the body has. */
+    @FuzzTarget(rejects = JsonException.class)
+    void body(byte[] input) throws Exception {
+        if (input.length == 0) return;
+        int type = input[0] & 3;
+        int chunk = 1 + (input[0] >> 2 & 63);
+        var values = new JsonValues();
+        for (int at = 1; at < input.length; at += chunk) {
+            values.add(input, at, Math.min(chunk, input.length - at));
+            while (values.next()) checkRoundTrip(type, values);
+        }
+        values.end();
+        while (values.next()) checkRoundTrip(type, values);
+    }
+
+    private static void checkRoundTrip(int type, JsonValues value) throws Exception {
+        GatewayJson codec = CODECS.get(type);
+        Parser<? extends Message> parser = TYPES.get(type).getParserForType();
+        Message message = parser.parseFrom(codec.parse(value));
+        byte[] json = codec.write(message.toByteArray(), NONE, NONE);
+        var written = new JsonValues(json, json.length);
+        assertTrue(assertDoesNotThrow(written::next));
+        assertEquals(message, parser.parseFrom(assertDoesNotThrow(() -> codec.parse(written))));
+    }
+
+    static List<String> bodySeeds() {
+        return List.of(
+                """
+                0{"compare":[{"key":"YQ==","target":"MOD","result":1,"mod_revision":"12"}],
+                "success":[{"requestPut":{"key":"YQ","value":"-_8\\n","lease":1e3,"prevKv":true}}],
+                "failure":[{"request_txn":{"success":[{"request_range":{"limit":-1}}]}}]}\
+                """,
+                """
+                1{"create_request":{"key":"YQ==","filters":["NOPUT",1]}} {"progress_request":{}}\
+                """,
+                """
+                2{"peerURLs":["http://a:1","\\ud83d\\ude00é"],"x":[null,{"y":0.5}]}\
+                """,
+                "3{\"action\":\"ACTIVATE\",\"memberID\":\"18446744073709551615\"}");
+    }
+}

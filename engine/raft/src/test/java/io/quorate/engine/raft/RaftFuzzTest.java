@@ -1,0 +1,171 @@
+package io.quorate.engine.raft;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.fuzz.FuzzInputs;
+import io.quorate.fuzz.FuzzTarget;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.LongStream;
+
+/** Fuzz targets for what the Raft core receives from peers. */
+class RaftFuzzTest {
+    private static final MessageType[] TYPES = MessageType.values();
+    private static final long[] EXTREMES = {-1, -2, Long.MIN_VALUE, Long.MAX_VALUE, 1L << 61};
+    private static final int TICK = 30;
+    private static final int CAMPAIGN = 31;
+
+    @FuzzTarget(rejects = IllegalArgumentException.class, saveGenerated = false)
+    void confChange(byte[] input) {
+        if (input.length == 0) return;
+        EntryType type = input[0] == 0 ? EntryType.CONF_CHANGE : EntryType.CONF_CHANGE_V2;
+        ConfChange change =
+                ConfChangeCodec.decode(type, Arrays.copyOfRange(input, 1, input.length));
+        byte[] encoded = ConfChangeCodec.encode(change);
+        ConfChange again = assertDoesNotThrow(() -> ConfChangeCodec.decode(type, encoded));
+        assertEquals(change.describe(), again.describe());
+        assertArrayEquals(change.context(), again.context());
+    }
+
+    static List<byte[]> confChangeSeeds() {
+        return List.of(
+                new byte[] {0, 8, 7, 16, 3, 24, 4, 34, 2, '{', '}'},
+                new byte[] {1, 8, 1, 18, 4, 8, 1, 16, 2, 18, 2, 16, 4});
+    }
+
+    /**
+     * Steps arbitrary messages into one member of three; the first byte selects the member and the
+     * settings. Each further part is a message, an election timeout or a campaign.
+     */
+    @FuzzTarget(maxLength = 256, saveGenerated = false)
+    void peerMessages(byte[] input) throws ProposalDroppedException {
+        List<byte[]> parts = FuzzInputs.split(input);
+        int setup = new Fields(parts.getFirst()).next();
+        var group = new Group(3, c -> Group.with(c, (setup & 2) != 0, (setup & 4) != 0, true));
+        group.elect(1).propose("a");
+        group.settle();
+        Group.Member member = group.get(1 + (setup & 1));
+        if ((setup & 8) != 0) member.compact();
+        for (byte[] part : parts.subList(1, parts.size())) {
+            var fields = new Fields(part);
+            int kind = fields.next() % 32;
+            if (kind == TICK) member.timeOut();
+            if (kind == CAMPAIGN) member.node.campaign();
+            if (kind < TYPES.length) step(member, fields.message(TYPES[kind], member.id));
+            while (member.node.hasReady()) handleReady(member);
+        }
+    }
+
+    static List<byte[]> peerMessagesSeeds() {
+        // Type, sender, term, log term, index, commit, reject, hint, snapshot, entries.
+        byte[] append = {3, 1, 2, 2, 3, 4, 0, 0, 0, 1, 2, 4, 0};
+        byte[] snapshot = {7, 1, 2, 0, 0, 0, 0, 0, 1, 9, 2, 14, 0, 0, 0, 0};
+        byte[] proposal = {2, 2, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 1, 2, 24, 4};
+        byte[] acknowledgement = {4, 2, 2, 0, 4};
+        byte[] vote = {6, 3, 3};
+        return List.of(
+                FuzzInputs.join(List.of(new byte[] {1}, append, snapshot)),
+                FuzzInputs.join(List.of(new byte[] {8}, proposal, acknowledgement)),
+                FuzzInputs.join(List.of(new byte[] {1}, new byte[] {CAMPAIGN}, vote)));
+    }
+
+    private static void step(Group.Member member, Message message) {
+        // The one deliberate stop: the leader reports that this member lost acknowledged entries.
+        boolean logLost = message.commit() > member.node.raft.log.lastIndex();
+        if (message.type() == MessageType.HEARTBEAT && logLost) return;
+        try {
+            PeerMessages.validate(message, message.type() == MessageType.SNAP);
+        } catch (IllegalArgumentException e) {
+            return;
+        }
+        try {
+            member.node.step(message);
+        } catch (ProposalDroppedException e) {
+            // A forwarded proposal may be dropped.
+        }
+    }
+
+    private static void handleReady(Group.Member member) {
+        Ready ready = member.node.ready();
+        if (ready.hardState() != null) {
+            assertTrue(ready.hardState().term() >= member.storage.hardState().term());
+            member.storage.setHardState(ready.hardState());
+        }
+        if (ready.snapshot() != null) member.storage.applySnapshot(ready.snapshot());
+        member.storage.append(ready.entries());
+        for (Message message : ready.messages()) {
+            assertFalse(RawNode.isLocalTarget(message.to()) || message.to() == member.id);
+        }
+        for (Entry entry : ready.committedEntries()) {
+            if (entry.type() == EntryType.NORMAL) continue;
+            try {
+                member.node.applyConfChange(ConfChangeCodec.decode(entry));
+            } catch (IllegalArgumentException e) {
+                // The state machine rejects such a change before Raft sees it.
+            }
+        }
+        member.node.advance(ready);
+    }
+
+    /** Reads a message with one byte per field, so that terms and indexes often match the log. */
+    private static final class Fields {
+        private final ByteBuffer in;
+
+        Fields(byte[] part) {
+            in = ByteBuffer.wrap(part);
+        }
+
+        int next() {
+            return in.hasRemaining() ? in.get() & 0xff : 0;
+        }
+
+        long number() {
+            int value = next();
+            return value < 0xe0 ? value % 16 : EXTREMES[value % EXTREMES.length];
+        }
+
+        byte[] bytes() {
+            byte[] bytes = new byte[Math.min(next() % 16, in.remaining())];
+            in.get(bytes);
+            return bytes;
+        }
+
+        List<Long> ids() {
+            int mask = next();
+            return LongStream.range(0, 6).filter(id -> (mask >> id & 1) != 0).boxed().toList();
+        }
+
+        Message message(MessageType type, long to) {
+            long from = number();
+            long term = number();
+            long logTerm = number();
+            long index = number();
+            long commit = number();
+            boolean reject = next() % 2 != 0;
+            long hint = number();
+            Snapshot snapshot = next() % 2 == 0 ? null : snapshot();
+            List<Entry> entries = new ArrayList<>();
+            for (int count = next() % 4; count > 0; count--) {
+                entries.add(new Entry(number(), number(), EntryType.values()[next() % 3], bytes()));
+            }
+            return new Message(
+                    type, to, from, term, logTerm, index, entries, commit, 0, snapshot, reject,
+                    hint, bytes(), List.of());
+        }
+
+        private Snapshot snapshot() {
+            return new Snapshot(
+                    number(),
+                    number(),
+                    new ConfState(ids(), ids(), ids(), ids(), next() % 2 != 0),
+                    new byte[0]);
+        }
+    }
+}

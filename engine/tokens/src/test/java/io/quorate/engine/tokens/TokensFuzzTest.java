@@ -1,0 +1,51 @@
+package io.quorate.engine.tokens;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.quorate.fuzz.FuzzTarget;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+
+/** Fuzz target for the tokens that clients present. */
+class TokensFuzzTest {
+    private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
+    private static final Duration TTL = Duration.ofMinutes(5);
+
+    private final JwtKeys keys = JwtKeys.of(JwtMethod.HS256, new byte[] {1, 2, 3}, new byte[0]);
+    private final Tokens jwt = new JwtTokens(keys, TTL, InstantSource.fixed(Instant.EPOCH));
+    private final Tokens simple = new SimpleTokens(TTL.toNanos(), () -> 0, new Random(0));
+
+    /** Presents the input as it is, and then its first two lines as a signed header and claims. */
+    @FuzzTarget
+    void token(byte[] input) {
+        String text = new String(input, UTF_8);
+        simple.index(text);
+        assertEquals(Optional.empty(), simple.caller(text, 1));
+        assertEquals(Optional.empty(), jwt.caller(text, 1));
+        String[] lines = text.split("\n", 2);
+        if (lines.length < 2) return;
+        String signed = encode(lines[0]) + "." + encode(lines[1]);
+        jwt.caller(signed + "." + BASE64.encodeToString(keys.sign(signed.getBytes(UTF_8))), 1);
+    }
+
+    static List<String> tokenSeeds() {
+        String header = "{\"alg\":\"HS256\",\"typ\":\"JWT\"}";
+        String claims = "{\"exp\":300,\"nbf\":0,\"revision\":1,\"username\":\"alice\"}";
+        return List.of(
+                "abcdefghijklmnop.42",
+                header + "\n" + claims,
+                encode(header) + "." + encode(claims) + ".AAAA");
+    }
+
+    private static String encode(String text) {
+        return BASE64.encodeToString(text.getBytes(UTF_8));
+    }
+}

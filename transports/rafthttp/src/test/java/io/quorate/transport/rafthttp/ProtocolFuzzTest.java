@@ -1,0 +1,74 @@
+package io.quorate.transport.rafthttp;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
+import io.quorate.fuzz.FuzzTarget;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Fuzz targets for HTTP heads, bodies and the two stream formats. */
+class ProtocolFuzzTest {
+    @FuzzTarget(rejects = IOException.class, saveGenerated = false)
+    void request(byte[] input) throws IOException {
+        InputStream in = new ByteArrayInputStream(input);
+        Head head = Head.read(in);
+        head.status();
+        Greeting.senderId(head);
+        byte[] body = new Body(head, in).readAllBytes();
+        assertArrayEquals(body, assertDoesNotThrow(() -> throughChunks(body)));
+        Greeting.sender(head);
+    }
+
+    static List<String> requestSeeds() {
+        String sender = "X-Server-From: a1\r\nX-PeerURLs: http://a:1,https://[::1]:2\r\n";
+        return List.of(
+                "POST /raft HTTP/1.1\r\n" + sender + "Content-Length: 2\r\n\r\nab",
+                "HTTP/1.1 200 OK\r\n"
+                        + sender
+                        + "Transfer-Encoding: chunked\r\n\r\n1;x\r\na\r\n2\r\nbc\r\n0\r\nA: b\r\n\r\n");
+    }
+
+    private static byte[] throughChunks(byte[] body) throws IOException {
+        var out = new ByteArrayOutputStream();
+        var chunks = new Chunks(Head.answer(200), out);
+        chunks.write(body);
+        chunks.finish();
+        InputStream in = new ByteArrayInputStream(out.toByteArray());
+        return new Body(Head.read(in), in).readAllBytes();
+    }
+
+    /** The first byte selects the stream. */
+    @FuzzTarget(rejects = IOException.class, saveGenerated = false)
+    void stream(byte[] input) throws IOException {
+        InputStream in = new ByteArrayInputStream(input);
+        Lane.Reader reader = (in.read() == 0 ? Lane.MESSAGES : Lane.APPENDS).reader(in, 1, 2);
+        while (in.available() > 0) Raftpb.outline(reader.next());
+    }
+
+    static List<byte[]> streamSeeds() throws IOException {
+        byte[] append = {8, 3, 16, 2, 24, 1, 32, 2, 40, 2, 48, 3, 58, 4, 16, 2, 24, 4};
+        List<byte[]> seeds = new ArrayList<>();
+        for (Lane lane : Lane.values()) {
+            var bytes = new ByteArrayOutputStream();
+            var out = new DataOutputStream(bytes);
+            out.write(lane.ordinal());
+            lane.keepAlive(out);
+            lane.write(out, append);
+            if (lane == Lane.APPENDS) {
+                out.write(AppendReader.CONTINUED);
+                out.writeLong(1);
+                Raftpb.write(out, new byte[] {16, 2, 24, 5});
+                out.writeLong(4);
+            }
+            seeds.add(bytes.toByteArray());
+        }
+        return seeds;
+    }
+}
