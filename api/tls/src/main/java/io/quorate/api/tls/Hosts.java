@@ -19,7 +19,9 @@ final class Hosts {
     private static final int DNS_NAME = 2;
     private static final int IP_ADDRESS = 7;
 
-    private static final String LABELS = "[a-z0-9_][a-z0-9_-]*(\\.[a-z0-9_][a-z0-9_-]*)*";
+    /** Possessive, because a greedy group takes a stack frame for each repetition. */
+    private static final String LABELS = "[a-z0-9_][a-z0-9_-]*(?:\\.[a-z0-9_][a-z0-9_-]*)*+";
+
     private static final Pattern HOST = Pattern.compile(LABELS);
     private static final Pattern PATTERN = Pattern.compile("(\\*\\.)?" + LABELS);
 
