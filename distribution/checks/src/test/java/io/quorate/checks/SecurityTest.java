@@ -319,6 +319,15 @@ final class SecurityTest {
                 403, http(port, "POST /console/v3/kv/txn", TXN, listed, "X-Quorate-Console: 1"));
     }
 
+    @Test
+    void explicitWildcardListsAllOriginsExceptForTheConsole() throws Exception {
+        int port = members.start("m", Binaries.ours(), "--cors=*").clientPort();
+        String origin = "Origin: https://any.example";
+        assertStatus(200, http(port, "POST /v3/kv/put", PUT, origin));
+        assertStatus(
+                403, http(port, "POST /console/v3/kv/txn", TXN, origin, "X-Quorate-Console: 1"));
+    }
+
     private static void assertForbidden(Member member, String... headers) throws IOException {
         int port = member.clientPort();
         for (String request :

@@ -115,7 +115,7 @@ final class Configuration {
                 storage(home),
                 cluster(),
                 new Web(
-                        new HashSet<>(values.list("cors")),
+                        corsOrigins(),
                         new HashSet<>(values.list("host-whitelist")),
                         values.bool("enable-grpc-gateway"),
                         FrontEndChoice.of(values),
@@ -129,6 +129,13 @@ final class Configuration {
                         values.number("bootstrap-defrag-threshold-megabytes")),
                 new Calls(audit(), callLimits()),
                 FeatureGates.list(gates()));
+    }
+
+    /** The default is {@code *}, as in etcd, but only an explicit {@code *} lists all origins. */
+    private Set<String> corsOrigins() {
+        Set<String> origins = new HashSet<>(values.list("cors"));
+        if (!values.isSet("cors")) origins.remove("*");
+        return origins;
     }
 
     private void logging() {

@@ -208,7 +208,7 @@ final class SecurityFlags {
                             "",
                             Support.WORKS,
                             "Origins that browsers may call from, as scheme://host:port.",
-                            "* opens only /version, /health, /metrics and the like to all origins, not the APIs."),
+                            "Unless the flag is set, other origins can only read monitoring endpoints; an explicit * allows all."),
                     Flag.of(
                             "host-whitelist",
                             Section.SECURITY,

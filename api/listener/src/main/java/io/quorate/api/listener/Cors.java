@@ -33,10 +33,22 @@ public final class Cors implements Filter {
     private final boolean any;
     private final OriginPolicy policy;
 
-    /** Takes the same arguments as {@link OriginPolicy}. */
+    /**
+     * Takes the same arguments as {@link OriginPolicy}. With no origins, responses have etcd's
+     * default headers, which let any page read the endpoints that the policy does not guard.
+     */
     public Cors(Set<String> origins, Set<String> hostNames) {
-        this.any = origins.contains(ANY);
-        this.policy = new OriginPolicy(origins, hostNames);
+        this(origins.isEmpty() || origins.contains(ANY), new OriginPolicy(origins, hostNames));
+    }
+
+    private Cors(boolean any, OriginPolicy policy) {
+        this.any = any;
+        this.policy = policy;
+    }
+
+    /** Returns a filter that allows only the server's own origin and sends no CORS headers. */
+    public static Cors sameOriginOnly(Set<String> hostNames) {
+        return new Cors(false, new OriginPolicy(Set.of(), hostNames));
     }
 
     OriginPolicy policy() {

@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
  * Protects against cross-site request forgery. CORS alone does not: a browser sends form posts and
  * WebSocket handshakes without a preflight request. Immutable.
  *
- * <p>A request with an {@code Origin} header (RFC 6454) is allowed only if that origin is listed by
- * name ({@code *} lists none), or is the server's own. After DNS rebinding a foreign page has the
+ * <p>A request with an {@code Origin} header (RFC 6454) is allowed only if that origin is listed
+ * ({@code *} lists all), or is the server's own. After DNS rebinding a foreign page has the
  * server's origin too, so without TLS the own origin counts only if its host is an IP address,
  * {@code localhost} or a configured name.
  *
@@ -34,14 +34,16 @@ public final class OriginPolicy implements ServerInterceptor {
     static final String REJECTION =
             "requests from this origin are not allowed; list it in --cors as scheme://host:port";
 
+    private final boolean all;
     private final Set<String> listed;
     private final Set<String> hostNames;
 
     /**
-     * @param corsOrigins the values of {@code --cors}
+     * @param corsOrigins the values of {@code --cors}; empty if the flag is not set
      * @param hostNames the configured names of this server, without ports
      */
     public OriginPolicy(Set<String> corsOrigins, Set<String> hostNames) {
+        this.all = corsOrigins.contains("*");
         this.listed = canonical(corsOrigins, OriginPolicy::canonical);
         this.hostNames = canonical(hostNames, name -> name.toLowerCase(Locale.ROOT));
     }
@@ -76,7 +78,7 @@ public final class OriginPolicy implements ServerInterceptor {
     }
 
     boolean lists(String origin) {
-        return !listed.isEmpty() && listed.contains(canonical(origin));
+        return all || listed.contains(canonical(origin));
     }
 
     /**

@@ -20,8 +20,8 @@ import java.util.Set;
 
 /** The plain HTTP side of a member, mounted on a Helidon listener. */
 public final class Rest {
-    /** {@code --cors} by default: everybody. */
-    public static final Set<String> ANY_ORIGIN = Set.of("*");
+    /** {@code --cors} is not set. */
+    public static final Set<String> NO_ORIGINS = Set.of();
 
     /** {@code --host-whitelist} by default: every name. */
     public static final Set<String> ANY_HOST = Set.of("*");
@@ -44,7 +44,7 @@ public final class Rest {
     /**
      * @param node outlives the pages
      * @param metrics what /metrics shows; the rows of the process itself are added to it
-     * @param corsOrigins origins that browsers may call from, or {@link #ANY_ORIGIN} (HT-19)
+     * @param corsOrigins origins that browsers may call from, or {@link #NO_ORIGINS} (HT-19)
      * @param hosts names that requests to client listeners may have in their Host header, without
      *     ports, or {@link #ANY_HOST} (HT-20)
      * @param commandLine what /debug/vars shows to anybody, so without secrets

@@ -340,7 +340,7 @@ class RestTest {
     void onlyKnownHostsMayBeAskedFor() throws Exception {
         node = start(single());
         HttpRouting.Builder routing = HttpRouting.builder();
-        new Rest(node, metrics, Rest.ANY_ORIGIN, Set.of("db.example", "::1"), List.of("etcd"))
+        new Rest(node, metrics, Rest.NO_ORIGINS, Set.of("db.example", "::1"), List.of("etcd"))
                 .addTo(routing);
         listen(routing);
         assertEquals("200", askFor("db.example"));
@@ -377,7 +377,7 @@ class RestTest {
     void aMetricsListenerHasTheProbesAndNoMore() throws Exception {
         node = start(single());
         HttpRouting.Builder routing = HttpRouting.builder();
-        new Rest(node, metrics, Rest.ANY_ORIGIN).addMetricsTo(routing);
+        new Rest(node, metrics, Rest.NO_ORIGINS).addMetricsTo(routing);
         listen(routing);
         assertEquals(200, get("/metrics").statusCode());
         assertEquals(200, get("/health").statusCode());
@@ -394,7 +394,7 @@ class RestTest {
     }
 
     private void serve(NodeConfig config) {
-        serve(config, Rest.ANY_ORIGIN);
+        serve(config, Rest.NO_ORIGINS);
     }
 
     private void serve(NodeConfig config, Set<String> corsOrigins) {

@@ -70,9 +70,9 @@ final class ChosenFrontEnds {
         HttpCalls all = HttpCalls.NONE;
         for (FrontEnd frontEnd : chosen) {
             Cors cors =
-                    new Cors(
-                            frontEnd.followsCors() ? config.web().corsOrigins() : Set.of(),
-                            hostNames());
+                    frontEnd.followsCors()
+                            ? new Cors(config.web().corsOrigins(), hostNames())
+                            : Cors.sameOriginOnly(hostNames());
             all = new GuardedCalls(frontEnd.open(host), hosts, cors).or(all);
         }
         return all;

@@ -212,8 +212,8 @@ public record ServerConfig(
     /**
      * The callers that plain HTTP is open to, and the calls.
      *
-     * @param corsOrigins origins that browsers may call from; {@code *} opens only the monitoring
-     *     endpoints to all (FL-73)
+     * @param corsOrigins origins that browsers may call from; {@code *} for all. If empty, other
+     *     origins can only read the monitoring endpoints
      * @param hostWhitelist names that requests may have in their Host header; {@code *} for all
      *     (FL-74)
      * @param gateway whether the API is served as JSON (GW-01)
@@ -231,7 +231,7 @@ public record ServerConfig(
         /** etcd's defaults. */
         public static final Web ANYBODY =
                 new Web(
-                        Rest.ANY_ORIGIN,
+                        Rest.NO_ORIGINS,
                         Rest.ANY_HOST,
                         true,
                         FrontEnds.INSTALLED,
