@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 final class FirstStartKillTest {
     private static final int STRIDE = Integer.getInteger("firststart.stride", 0);
     private static final String STORAGE = System.getProperty("firststart.storage", "file");
-    private static final int RANDOM_STEP_MAX = 20;
+    private static final int RANDOM_STEP_MAX = 60;
     private static final Pattern ADDED = Pattern.compile("Member +([0-9a-f]+) added");
 
     @RegisterExtension final Members members = Members.perTest();
