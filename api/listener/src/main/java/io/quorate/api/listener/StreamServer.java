@@ -77,7 +77,7 @@ public final class StreamServer implements AutoCloseable {
     }
 
     /** What a web server knows of one of its listeners, with Helidon's defaults. */
-    private record Settings(
+    record Settings(
             ListenerConfig config,
             ExecutorService executor,
             Context context,
