@@ -4,8 +4,6 @@ import io.helidon.common.buffers.BufferData;
 import io.helidon.common.socket.HelidonSocket;
 import io.helidon.webserver.CloseConnectionException;
 import io.helidon.webserver.ConnectionContext;
-import io.helidon.webserver.http1.Http1Config;
-import io.helidon.webserver.http1.Http1ConnectionSelector;
 import io.helidon.webserver.spi.ServerConnection;
 import io.helidon.webserver.spi.ServerConnectionSelector;
 import io.quorate.api.grpc.HttpCalls;
@@ -19,8 +17,7 @@ final class HttpSelector implements ServerConnectionSelector {
 
     private final HttpCalls calls;
     private final HeadTimeout heads;
-    private final ServerConnectionSelector pages =
-            Http1ConnectionSelector.builder().config(Http1Config.create()).build();
+    private final ServerConnectionSelector pages = SingleRequestContext.HTTP1;
 
     /**
      * @param calls what is served before Helidon's routing is asked

@@ -17,7 +17,7 @@ import java.util.Arrays;
 import java.util.Set;
 
 /** One request of HTTP/2, as a connection of HTTP/1.1 that brings nothing else. */
-final class PageCall extends ForwardingContext implements HttpCall {
+final class PageCall extends SingleRequestContext implements HttpCall {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.listener");
 
     /** Pieces of a body that Helidon has not read yet; above it the client waits. */

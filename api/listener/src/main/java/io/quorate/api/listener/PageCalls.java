@@ -3,8 +3,6 @@ package io.quorate.api.listener;
 import io.helidon.common.concurrency.limits.FixedLimit;
 import io.helidon.common.concurrency.limits.Limit;
 import io.helidon.webserver.ConnectionContext;
-import io.helidon.webserver.http1.Http1Config;
-import io.helidon.webserver.http1.Http1ConnectionSelector;
 import io.helidon.webserver.spi.ServerConnectionSelector;
 import io.quorate.api.grpc.HttpCall;
 import io.quorate.api.grpc.HttpCalls;
@@ -16,8 +14,7 @@ import io.quorate.api.grpc.HttpRequest;
  * Helidon meets each request of the latter as a connection of HTTP/1.1 that brings nothing else.
  */
 final class PageCalls implements HttpCalls {
-    private static final ServerConnectionSelector HTTP1 =
-            Http1ConnectionSelector.builder().config(Http1Config.create()).build();
+    private static final ServerConnectionSelector HTTP1 = SingleRequestContext.HTTP1;
     private static final Limit UNLIMITED = FixedLimit.create();
 
     private final HttpCalls calls;

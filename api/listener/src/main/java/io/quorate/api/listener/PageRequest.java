@@ -14,7 +14,7 @@ import java.util.List;
  * One request of a connection, as a connection that brings nothing else: so Helidon serves it and
  * gives the connection back.
  */
-final class PageRequest extends ForwardingContext {
+final class PageRequest extends SingleRequestContext {
     /** Of a body that nobody wants; what is longer is not worth the wait. */
     private static final int SKIPPED_BYTES_MAX = 256 << 10;
 
