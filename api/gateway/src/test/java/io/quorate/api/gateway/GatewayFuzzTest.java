@@ -124,7 +124,11 @@ class GatewayFuzzTest {
                                         + "{\"cancel_request\":{\"watch_id\":1}} {}"));
         // Around the recursion limit of protobuf.
         for (int depth = 49; depth <= 51; depth++) {
-            seeds.add("kv/txn\n\n" + nested.repeat(depth) + "{\"compare\":[{}]}" + "}]}".repeat(depth));
+            seeds.add(
+                    "kv/txn\n\n"
+                            + nested.repeat(depth)
+                            + "{\"compare\":[{}]}"
+                            + "}]}".repeat(depth));
         }
         return seeds;
     }

@@ -147,7 +147,8 @@ class Http2FuzzTest {
                 assertNotNull(call.status, "the call did not end");
                 // The status for an exception that was caught.
                 String description = String.valueOf(call.status.getDescription());
-                assertTrue(call.status.getCause() == null || !description.contains("parser failed"));
+                assertTrue(
+                        call.status.getCause() == null || !description.contains("parser failed"));
             }
             assertEquals(0, connection.openCalls());
         } finally {

@@ -47,6 +47,10 @@ final class TestService {
 
             @Override
             public void onHalfClose() {
+                if (message == null) {
+                    call.close(Status.INTERNAL.withDescription("no request"), new Metadata());
+                    return;
+                }
                 events.add("echo " + message.length);
                 SendBatch.run(() -> {
                     call.sendHeaders(new Metadata());

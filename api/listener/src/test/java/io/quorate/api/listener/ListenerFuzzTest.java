@@ -18,8 +18,6 @@ import io.helidon.webserver.http.DirectHandlers;
 import io.helidon.webserver.http.HttpRouting;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
-import io.helidon.webserver.http1.Http1Config;
-import io.helidon.webserver.http1.Http1ConnectionSelector;
 import io.helidon.webserver.spi.ServerConnectionSelector;
 import io.quorate.api.grpc.ByteSink;
 import io.quorate.api.grpc.ConnectionSettings;
@@ -33,6 +31,8 @@ import io.quorate.api.grpc.HttpRequest;
 import io.quorate.api.grpc.ReplyHead;
 import io.quorate.api.grpc.Traffic;
 import io.quorate.fuzz.FuzzTarget;
+
+import org.junit.jupiter.api.Test;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -53,8 +53,7 @@ import java.util.function.Consumer;
 class ListenerFuzzTest {
     private static final Limit UNLIMITED = FixedLimit.create();
     private static final HeadTimeout HEADS = new HeadTimeout(Listener.READ_HEAD);
-    private static final ServerConnectionSelector HELIDON =
-            Http1ConnectionSelector.builder().config(Http1Config.create()).build();
+    private static final ServerConnectionSelector HELIDON = SingleRequestContext.HTTP1;
     private static final ReplyHead OK = new ReplyHead(200, HeaderFields.of());
     private static final ScheduledThreadPoolExecutor TIMER =
             new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().factory());
@@ -121,6 +120,15 @@ class ListenerFuzzTest {
             seeds.add(post + "Content-Length: 27\r\n\r\nGET / HTTP/1.1\r\nHost: x\r\n\r\n");
         }
         return seeds;
+    }
+
+    @Test
+    void helidonIsStoppedAtASecondRequest() {
+        byte[] two =
+                "GET / HTTP/1.1\r\nHost: x\r\n\r\n".repeat(2).getBytes(StandardCharsets.US_ASCII);
+        var connection = HELIDON.connection(new SingleRequestContext(context(two, 8192)) {});
+        assertThrows(CloseConnectionException.class, () -> connection.handle(UNLIMITED));
+        assertEquals(1, routed);
     }
 
     private List<String> serve(byte[] input, int readBytes) throws InterruptedException {
@@ -222,7 +230,10 @@ class ListenerFuzzTest {
             block.append(i % 2 == 0 ? "\0" : "").append((char) fields.get(i).length());
             block.append(fields.get(i));
         }
-        return block.append((char) 0xff).append(body).toString().getBytes(StandardCharsets.ISO_8859_1);
+        return block.append((char) 0xff)
+                .append(body)
+                .toString()
+                .getBytes(StandardCharsets.ISO_8859_1);
     }
 
     /** The first bytes of a connection: exactly the HTTP/2 preface selects HTTP/2. */
@@ -243,7 +254,8 @@ class ListenerFuzzTest {
     }
 
     static List<String> protocolSelectionSeeds() {
-        return List.of(GrpcConnectionSelector.PREFACE, "PRI * HTTP/2.0\r\n\r\nXX", "PUT / HTTP/1.1");
+        return List.of(
+                GrpcConnectionSelector.PREFACE, "PRI * HTTP/2.0\r\n\r\nXX", "PUT / HTTP/1.1");
     }
 
     private ConnectionContext context(byte[] input, int readBytes) {
@@ -254,7 +266,8 @@ class ListenerFuzzTest {
                         return super.read(to, offset, Math.min(length, readBytes));
                     }
                 };
-        return new StreamContext(new StreamSocket(in, new ByteArrayOutputStream()), settings, router);
+        return new StreamContext(
+                new StreamSocket(in, new ByteArrayOutputStream()), settings, router);
     }
 
     private static final class Discarding implements ByteSink {
