@@ -15,7 +15,7 @@ public interface BoltContent {
         /**
          * The arrays are read until the next calls are made, and must not change.
          *
-         * @param key 1 to 32768 bytes
+         * @param key not empty
          */
         void put(byte[] key, byte[] value) throws IOException;
     }

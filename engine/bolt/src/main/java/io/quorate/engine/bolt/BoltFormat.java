@@ -46,8 +46,6 @@ final class BoltFormat {
     /** Count of a freelist page whose true count stands in its first element. */
     static final int COUNT_OVERFLOW = 0xFFFF;
 
-    static final int KEY_BYTES_MAX = 32768;
-
     private static final VarHandle U16 = view(short[].class);
     private static final VarHandle U32 = view(int[].class);
     private static final VarHandle U64 = view(long[].class);

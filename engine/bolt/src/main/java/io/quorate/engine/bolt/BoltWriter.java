@@ -24,8 +24,7 @@ public final class BoltWriter {
     /**
      * Feeds the content for the first time.
      *
-     * @throws IllegalArgumentException for keys or buckets out of order, or of a size that bbolt
-     *     refuses
+     * @throws IllegalArgumentException for keys or buckets out of order, or empty
      */
     public static BoltWriter plan(BoltContent content) throws IOException {
         Pages pages = new Pages.Planned();

@@ -2,7 +2,6 @@ package io.quorate.engine.bolt;
 
 import static io.quorate.engine.bolt.BoltFormat.ELEMENT_BYTES;
 import static io.quorate.engine.bolt.BoltFormat.HEADER_BYTES;
-import static io.quorate.engine.bolt.BoltFormat.KEY_BYTES_MAX;
 import static io.quorate.engine.bolt.BoltFormat.PAGE_BYTES;
 
 import java.io.IOException;
@@ -106,11 +105,13 @@ final class PageTree {
         add(at + 1, first, id);
     }
 
+    /**
+     * Accepts keys above bbolt's limit of 32768 bytes. That limit applies to {@code Put} only: the
+     * page format has 32-bit key sizes, and bbolt reads such keys. A store may hold them as user or
+     * role names from before names were validated, and a backup must not fail or lose them.
+     */
     private static void checkKey(byte[] key) {
-        if (key.length == 0 || key.length > KEY_BYTES_MAX) {
-            throw new IllegalArgumentException(
-                    "a key of " + key.length + " bytes; bbolt takes 1 to " + KEY_BYTES_MAX);
-        }
+        if (key.length == 0) throw new IllegalArgumentException("bbolt does not allow an empty key");
     }
 
     private static void checkOrder(byte[] last, byte[] key) {

@@ -46,6 +46,21 @@ class BoltFileTest {
         }
     }
 
+    /** User and role names are keys, and an existing store may hold names of any request size. */
+    @Test
+    void keysAboveTheLimitOfBboltAreWrittenAndRead() throws IOException {
+        TreeMap<byte[], byte[]> keys = map();
+        for (int i = 0; i < 12; i++) {
+            keys.put(Arrays.copyOf(number(i), i == 5 ? 1_500_000 : 32_769 + i), bytes("v" + i));
+        }
+        TreeMap<byte[], TreeMap<byte[], byte[]>> content = map();
+        content.put(bytes("authRoles"), keys);
+        try (BoltFile read = BoltFile.open(write(content))) {
+            read.check();
+            assertEquals(text(content), text(contentOf(read)));
+        }
+    }
+
     @Test
     void aFileWithoutBucketsIsValid() throws IOException {
         try (BoltFile read = BoltFile.open(write(new TreeMap<>()))) {

@@ -7,6 +7,7 @@ import io.quorate.engine.tree.TreeAnswer;
 import io.quorate.engine.tree.TreeLoader;
 import io.quorate.engine.tree.TreeNode;
 import io.quorate.engine.tree.TreePath;
+import io.quorate.engine.tree.TreeVisitor;
 
 import java.time.Instant;
 import java.util.SortedMap;
@@ -62,7 +63,7 @@ public record V2Store(Tree tree, SortedMap<String, String> cluster) {
 
     private void writeCluster(String path, JsonWriter json) {
         if (cluster.containsKey(path)) {
-            write(path, new TreeNode.File(cluster.get(path), 0, 0, 0), json);
+            begin(path, new TreeNode.File(cluster.get(path), 0, 0, 0), json).nullValue().endObject();
             return;
         }
         String prefix = path + "/";
@@ -75,22 +76,22 @@ public record V2Store(Tree tree, SortedMap<String, String> cluster) {
         json.endObject().endObject();
     }
 
-    private static void write(String path, TreeNode node, JsonWriter json) {
-        begin(path, node, json);
-        if (node instanceof TreeNode.Directory directory) {
-            writeChildren(path, directory, json.beginObject());
-            json.endObject();
-        } else {
-            json.nullValue();
-        }
-        json.endObject();
-    }
-
     private static void writeChildren(String path, TreeNode.Directory directory, JsonWriter json) {
-        directory
-                .children()
-                .forEach(
-                        (name, child) -> write(TreePath.child(path, name), child, json.name(name)));
+        new TreeVisitor() {
+            @Override
+            public boolean enter(String at, String name, TreeNode node) {
+                begin(at, node, json.name(name));
+                if (node instanceof TreeNode.Directory) json.beginObject();
+                else json.nullValue();
+                return true;
+            }
+
+            @Override
+            public void leave(TreeNode node) {
+                if (node instanceof TreeNode.Directory) json.endObject();
+                json.endObject();
+            }
+        }.traverse(path, directory);
     }
 
     /** Writes a node up to the place of its children. */

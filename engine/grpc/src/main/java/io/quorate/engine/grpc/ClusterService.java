@@ -14,25 +14,21 @@ import io.quorate.api.proto.MemberRemoveResponse;
 import io.quorate.api.proto.MemberUpdateRequest;
 import io.quorate.api.proto.MemberUpdateResponse;
 import io.quorate.api.proto.ResponseHeader;
+import io.quorate.api.text.BadValue;
 import io.quorate.engine.node.MemberIds;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.state.Command;
 import io.quorate.engine.state.EtcdError;
+import io.quorate.engine.state.RequestChecks;
 
-import java.net.URI;
-import java.net.URISyntaxException;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Set;
-import java.util.regex.Pattern;
 
 /** The members (CL-*). */
 final class ClusterService extends ClusterGrpc.ClusterImplBase {
     /** Headers of this service tell no revision: the members do not depend on the keys (CL-12). */
     private static final long NO_REVISION = 0;
 
-    private static final Set<String> SCHEMES = Set.of("http", "https");
-    private static final Pattern UNIX_URL = Pattern.compile("unixs?:.*[^/]");
 
     private final Node node;
     private final Callers callers;
@@ -147,25 +143,10 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
     /** The URLs in ascending order, as etcd keeps them (CL-02). */
     private static List<String> urls(List<String> given) {
-        if (given.isEmpty() || !given.stream().allMatch(ClusterService::isPeerUrl)) {
-            throw EtcdError.BAD_MEMBER_URLS.exception();
-        }
-        return given.stream().map(String::strip).sorted().toList();
-    }
-
-    private static boolean isPeerUrl(String text) {
         try {
-            URI url = new URI(text.strip());
-            if (UNIX_URL.matcher(url.toString()).matches()) return true;
-            return url.getScheme() != null
-                    && SCHEMES.contains(url.getScheme())
-                    && url.getHost() != null
-                    && url.getPort() >= 0
-                    && url.getPath().isEmpty()
-                    && url.getQuery() == null
-                    && url.getFragment() == null;
-        } catch (URISyntaxException e) {
-            return false;
+            return RequestChecks.peerUrls(given);
+        } catch (BadValue e) {
+            throw EtcdError.BAD_MEMBER_URLS.exception();
         }
     }
 

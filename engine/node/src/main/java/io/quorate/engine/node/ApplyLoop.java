@@ -4,7 +4,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.quorate.engine.node.leases.Lessor;
 import io.quorate.engine.node.loops.Mailbox;
-import io.quorate.engine.node.members.MembershipChange;
 import io.quorate.engine.node.upkeep.Quota;
 import io.quorate.engine.raft.ConfChange;
 import io.quorate.engine.raft.ConfChangeCodec;
@@ -46,7 +45,7 @@ import java.util.function.Supplier;
  */
 final class ApplyLoop implements Loop {
     /** With what one round may add to it, it must not outgrow what a store takes in one batch. */
-    private static final long UNCOMMITTED_BYTES_MAX = 16 << 20;
+    static final long UNCOMMITTED_BYTES_MAX = 16 << 20;
 
     private final Mailbox<Work> mailbox = new Mailbox<>();
     private final Deque<Work> inbox = new ArrayDeque<>();
@@ -233,7 +232,7 @@ final class ApplyLoop implements Loop {
         }
     }
 
-    private void applyAll() throws InvalidProtocolBufferException {
+    private void applyAll() {
         List<ConfChange> changes = new ArrayList<>();
         List<Message> responses = new ArrayList<>();
         int entries = 0;
@@ -247,6 +246,7 @@ final class ApplyLoop implements Loop {
                         }
                         apply(entry, changes);
                         bytes += entry.data().length;
+                        commitIfLarge();
                     }
                     entries += batch.entries.size();
                     responses.addAll(batch.responses);
@@ -262,6 +262,16 @@ final class ApplyLoop implements Loop {
             applied = state.applied();
             authentication.reached(applied.index());
             tell(new Event.EntriesApplied(applied, changes, responses));
+        }
+    }
+
+    /**
+     * Bounds the write batch within a round. A small entry can write much more than its own size (a
+     * put that keeps a large value, a v2 refresh), and a replay applies thousands in one round.
+     */
+    private void commitIfLarge() {
+        if (!uncommitted && state.uncommittedBytes() > UNCOMMITTED_BYTES_MAX) {
+            uncommitted = !checkpointer.commitLazily(state);
         }
     }
 
@@ -298,33 +308,28 @@ final class ApplyLoop implements Loop {
         raft.accept(new Event.Installed(applied));
     }
 
-    private void apply(Entry entry, List<ConfChange> changes)
-            throws InvalidProtocolBufferException {
+    private void apply(Entry entry, List<ConfChange> changes) {
         // A snapshot may have overtaken it.
         if (entry.index() <= state.applied().index()) {
             return;
         }
         Applied at = new Applied(entry.index(), entry.term());
         switch (entry.type()) {
-            case NORMAL -> {
-                // A leader starts its term with an empty entry.
-                if (entry.data().length == 0) {
-                    state.skip(at);
-                } else {
-                    applyRequest(entry, at);
-                }
+            case NORMAL -> applyRequest(entry, at);
+            case CONF_CHANGE, CONF_CHANGE_V2 -> {
+                CommandCodec.Request request = EntryDecoder.decode(entry, state);
+                if (request.hasEffect()) changes.add(applyChange(entry, request.command(), at));
+                else state.skip(at);
             }
-            case CONF_CHANGE, CONF_CHANGE_V2 -> changes.add(applyChange(entry, at));
         }
     }
 
-    private void applyRequest(Entry entry, Applied at) throws InvalidProtocolBufferException {
-        PendingProposal proposal =
-                proposals.find(CommandCodec.requestId(entry.data()), entry.data());
+    private void applyRequest(Entry entry, Applied at) {
+        PendingProposal proposal = findProposal(entry.data());
         CommandCodec.Request request =
                 proposal != null
                         ? new CommandCodec.Request(proposal.command(), proposal.caller())
-                        : decode(entry, state);
+                        : EntryDecoder.decode(entry, state);
         if (!request.hasEffect()) {
             state.skip(at);
             return;
@@ -356,6 +361,15 @@ final class ApplyLoop implements Loop {
         }
     }
 
+    /** Returns the pending proposal of this member with this data, or null. */
+    private PendingProposal findProposal(byte[] data) {
+        try {
+            return proposals.find(CommandCodec.requestId(data), data);
+        } catch (InvalidProtocolBufferException notEncodedHere) {
+            return null;
+        }
+    }
+
     /**
      * The command was applied, as on every other member, but it is the last of its kind, and its
      * caller hears so once that is sure (SE-47).
@@ -372,31 +386,6 @@ final class ApplyLoop implements Loop {
     }
 
     /**
-     * What an entry asks for.
-     *
-     * @throws StorageException.Corruption when this release does not know it
-     */
-    static CommandCodec.Request decode(Entry entry, StateMachine state) {
-        try {
-            return state.rules().amongEtcd()
-                    ? decodeAmongEtcd(entry.data(), state)
-                    : CommandCodec.decode(entry.data());
-        } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
-            throw unknown(entry, e);
-        }
-    }
-
-    private static CommandCodec.Request decodeAmongEtcd(byte[] data, StateMachine state)
-            throws InvalidProtocolBufferException {
-        try {
-            return CommandCodec.decode(data, true);
-        } catch (InvalidProtocolBufferException e) {
-            if (!UnreadableNames.changesNothing(data, state.auth())) throw e;
-            return CommandCodec.Request.WITHOUT_EFFECT;
-        }
-    }
-
-    /**
      * See {@link AmongEtcd#asApplied}.
      *
      * @throws StorageException.Corruption when this release does not know the effect
@@ -406,20 +395,12 @@ final class ApplyLoop implements Loop {
         try {
             return etcd.asApplied(request.command(), request.caller(), answered);
         } catch (UnknownEffectException e) {
-            throw unknown(entry, e);
+            throw EntryDecoder.unknown(entry, e);
         }
     }
 
-    private static StorageException unknown(Entry entry, Exception e) {
-        return new StorageException.Corruption(
-                "entry %d of the Raft log is not known to release %s (%s); start the release that wrote it"
-                        .formatted(entry.index(), Version.ETCD, e.getMessage()),
-                e);
-    }
-
-    private ConfChange applyChange(Entry entry, Applied at) {
+    private ConfChange applyChange(Entry entry, Command command, Applied at) {
         ConfChange change = ConfChangeCodec.decode(entry);
-        Command command = MembershipChange.command(change, at);
         PendingProposal proposal = proposals.find(change.id(), entry.data());
         try {
             Result result = state.apply(command, at);

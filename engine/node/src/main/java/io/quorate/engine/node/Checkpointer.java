@@ -73,6 +73,15 @@ final class Checkpointer {
     }
 
     /**
+     * Commits what was applied without starting a checkpoint.
+     *
+     * @return as {@link #commit}
+     */
+    boolean commitLazily(StateMachine state) {
+        return commit(state, false);
+    }
+
+    /**
      * Commits as a checkpoint, due or not: on a full disk that tells whether there is space again,
      * and it lets go of a part of the log, which makes some.
      *

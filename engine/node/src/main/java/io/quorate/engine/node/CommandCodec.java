@@ -53,6 +53,9 @@ final class CommandCodec {
      */
     private static final int DEPTH_MAX = 512;
 
+    /** The deepest nesting of transactions that {@link #decode} accepts. */
+    static final int TXN_DEPTH_MAX = (DEPTH_MAX - 1) / 2;
+
     private CommandCodec() {}
 
     /** What an entry asks for, and on whose behalf. */
@@ -195,7 +198,8 @@ final class CommandCodec {
                 && action != AlarmRequest.AlarmAction.DEACTIVATE;
     }
 
-    private static Command command(InternalRaftRequest request) {
+    private static Command command(InternalRaftRequest request)
+            throws InvalidProtocolBufferException {
         if (request.hasPut()) {
             return decode(request.getPut());
         }
@@ -243,6 +247,9 @@ final class CommandCodec {
         Optional<AuthCommand> users = AuthCodec.decode(request);
         if (users.isPresent()) {
             return users.get();
+        }
+        if (request.toBuilder().clearID().clearHeader().build().getSerializedSize() == 0) {
+            throw new InvalidProtocolBufferException("the request has no operation");
         }
         throw new UnknownEffectException(
                 "request with the fields "

@@ -4,7 +4,10 @@ import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.text.LogFields;
+import io.quorate.api.text.MemberUrl;
+import io.quorate.engine.raft.Entry;
 import io.quorate.engine.raft.Message;
+import io.quorate.engine.raft.MessageType;
 import io.quorate.engine.raft.PeerMessages;
 import io.quorate.engine.raft.Snapshot;
 import io.quorate.engine.state.Member;
@@ -116,7 +119,14 @@ final class Peers implements PeerSender, AutoCloseable {
     synchronized void keep(List<Member> members) {
         Map<Long, Peer> wanted = new HashMap<>();
         for (Member member : members) {
-            if (member.id() != identity.memberId()) {
+            if (member.peerUrls().stream().allMatch(url -> MemberUrl.tryParse(url).isEmpty())) {
+                // Its last address, or the one that it connects from, stays in use. Otherwise a
+                // running voter would be cut off, and the repair might find no quorum.
+                once(
+                        member.id(),
+                        "member has no valid peer URL; correct it with \"etcdctl member update\""
+                                + " or remove it with \"etcdctl member remove\"");
+            } else if (member.id() != identity.memberId()) {
                 wanted.put(member.id(), new Peer(member.id(), member.peerUrls()));
             }
         }
@@ -263,6 +273,27 @@ final class Peers implements PeerSender, AutoCloseable {
         transport.close();
     }
 
+    private void once(long peer, String text) {
+        once(peer, text, "");
+    }
+
+    private void once(long peer, String text, String error) {
+        if (logged.size() > LOGGED_MAX) logged.clear();
+        if (text.equals(logged.put(peer, text))) {
+            return;
+        }
+        var fields =
+                LogFields.of(
+                        "local-member-id",
+                        hex(identity.memberId()),
+                        "remote-peer-id",
+                        hex(peer));
+        if (!error.isEmpty()) {
+            fields.put("error", error);
+        }
+        LOG.log(WARNING, text, fields);
+    }
+
     private static String hex(long id) {
         return Long.toHexString(id);
     }
@@ -301,11 +332,23 @@ final class Peers implements PeerSender, AutoCloseable {
                 PeerMessages.validate(message, false);
                 if (message.to() == identity.memberId()) {
                     appends.received(message, bytes.length);
-                    target.add(message);
+                    if (message.type() == MessageType.PROP) addValid(from, message, target);
+                    else target.add(message);
                 }
             } catch (IllegalArgumentException e) {
                 once(from, "dropped an invalid or unknown Raft message: " + e.getMessage());
             }
+        }
+
+        /** Drops the invalid entries of a forwarded proposal; their clients time out. */
+        private void addValid(long from, Message proposal, List<Message> target) {
+            List<Entry> valid = new ArrayList<>(proposal.entries().size());
+            for (Entry entry : proposal.entries()) {
+                Optional<String> rejection = ProposalValidator.rejection(entry, state);
+                if (rejection.isEmpty()) valid.add(entry);
+                else once(from, "dropped an invalid forwarded proposal", rejection.get());
+            }
+            if (!valid.isEmpty()) target.add(proposal.withEntries(valid));
         }
 
         @Override
@@ -418,27 +461,6 @@ final class Peers implements PeerSender, AutoCloseable {
             if (reason == Refusal.REMOVED && !state.isRemovedMember(memberId)) {
                 removed.run();
             }
-        }
-
-        private void once(long peer, String text) {
-            once(peer, text, "");
-        }
-
-        private void once(long peer, String text, String error) {
-            if (logged.size() > LOGGED_MAX) logged.clear();
-            if (text.equals(logged.put(peer, text))) {
-                return;
-            }
-            var fields =
-                    LogFields.of(
-                            "local-member-id",
-                            hex(identity.memberId()),
-                            "remote-peer-id",
-                            hex(peer));
-            if (!error.isEmpty()) {
-                fields.put("error", error);
-            }
-            LOG.log(WARNING, text, fields);
         }
     }
 }

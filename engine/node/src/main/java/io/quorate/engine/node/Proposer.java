@@ -24,7 +24,7 @@ import java.util.function.LongSupplier;
 
 /**
  * The way of a command from its caller to the raft loop. What cannot be taken in is refused before
- * anything was done for it: when the member ends, when the state is full, when too much waits
+ * anything was done for it: when the member ends, when {@link ProposalValidator} rejects it, when the state is full, when too much waits
  * already, when the command is too large. What can is encoded, registered and posted. All of it
  * happens in the caller's thread, and without a lock.
  */
@@ -116,6 +116,11 @@ final class Proposer {
             Command command, Caller caller, long term, boolean idempotent) {
         if (stopped.getAsBoolean()) {
             return CompletableFuture.failedFuture(EtcdError.STOPPED.exception());
+        }
+        try {
+            ProposalValidator.validate(command);
+        } catch (EtcdException invalid) {
+            return CompletableFuture.failedFuture(invalid);
         }
         if (!disk.admits(command)) {
             return CompletableFuture.failedFuture(EtcdError.NO_SPACE.exception());

@@ -1,12 +1,9 @@
 package io.quorate.engine.node;
 
 import io.quorate.engine.node.members.ForcedCluster;
-import io.quorate.engine.node.members.MembershipChange;
-import io.quorate.engine.raft.ConfChangeCodec;
 import io.quorate.engine.raft.Entry;
 import io.quorate.engine.raft.EntryType;
 import io.quorate.engine.state.AmongEtcd;
-import io.quorate.engine.state.Caller;
 import io.quorate.engine.state.Command;
 import io.quorate.engine.state.EtcdException;
 import io.quorate.engine.state.Member;
@@ -45,6 +42,9 @@ public final class Replay {
             for (LogEntry entry : log.read(next, last + 1, READ_BYTES)) {
                 apply(entry, state, wanted);
                 next = entry.index() + 1;
+                if (state.uncommittedBytes() > ApplyLoop.UNCOMMITTED_BYTES_MAX) {
+                    state.commit(Durability.LAZY).join();
+                }
             }
             state.commit(Durability.LAZY).join();
         }
@@ -73,17 +73,8 @@ public final class Replay {
     private static void apply(LogEntry read, StateMachine state, Predicate<Command> wanted) {
         Applied at = new Applied(read.index(), read.term());
         EntryType type = EntryType.values()[read.type()];
-        if (type == EntryType.NORMAL && read.data().length == 0) {
-            state.skip(at);
-            return;
-        }
         Entry entry = new Entry(read.term(), read.index(), type, read.data());
-        CommandCodec.Request request =
-                type == EntryType.NORMAL
-                        ? ApplyLoop.decode(entry, state)
-                        : new CommandCodec.Request(
-                                MembershipChange.command(ConfChangeCodec.decode(entry), at),
-                                Caller.NOBODY);
+        CommandCodec.Request request = EntryDecoder.decode(entry, state);
         if (!request.hasEffect() || !wanted.test(request.command())) {
             state.skip(at);
             return;

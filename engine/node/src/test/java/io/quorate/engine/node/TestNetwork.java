@@ -49,6 +49,11 @@ final class TestNetwork implements AutoCloseable {
         };
     }
 
+    /** Delivers a message that the sender's node did not write. */
+    void inject(long from, long to, byte[] message) {
+        stations.get(from).send(to, message);
+    }
+
     /** Nothing gets to or from this member until {@link #rejoin}. */
     void isolate(long memberId) {
         isolated.add(memberId);

@@ -63,4 +63,23 @@ public record Message(
                 context,
                 others);
     }
+
+    /** Returns this message with other entries. */
+    public Message withEntries(List<Entry> others) {
+        return new Message(
+                type,
+                to,
+                from,
+                term,
+                logTerm,
+                index,
+                others,
+                commit,
+                vote,
+                snapshot,
+                reject,
+                rejectHint,
+                context,
+                responses);
+    }
 }

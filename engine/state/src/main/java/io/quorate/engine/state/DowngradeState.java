@@ -25,6 +25,7 @@ final class DowngradeState {
     }
 
     void apply(Command.Downgrade command, WriteBatch batch) {
+        if (command.info().enabled()) RequestChecks.checkVersion(command.info().targetVersion());
         info =
                 command.info().enabled()
                         ? new DowngradeInfo(true, command.info().targetVersion())

@@ -75,7 +75,17 @@ public enum EtcdError {
     /** As {@link #NO_PASSWORD_USER}: what the hash would not look at is refused. */
     PASSWORD_TOO_LONG(2, "bcrypt: password length exceeds 72 bytes"),
     STREAM_SORT(12, "RangeStream does not support custom sort orders"),
-    STREAM_FILTERS(12, "RangeStream does not support revision filters");
+    STREAM_FILTERS(12, "RangeStream does not support revision filters"),
+    /** Not an etcd error: a user or role name that does not fit a bbolt key. */
+    NAME_TOO_LONG(3, "etcdserver: user or role name exceeds 32768 bytes; use a shorter name"),
+    /** Not an etcd error: a v2 path that is too expensive to store. */
+    PATH_TOO_LONG(3, "etcdserver: v2 path exceeds 8192 characters or 1000 segments; shorten it"),
+    /** Not an etcd error: a string that UTF-8 cannot represent. */
+    UNPAIRED_SURROGATE(3, "etcdserver: string contains an unpaired surrogate; send valid Unicode"),
+    /** Not an etcd error: an ID that Raft reserves for itself. */
+    RESERVED_MEMBER_ID(3, "etcdserver: member ID is reserved; retry to get another ID"),
+    /** Not an etcd error: a cluster version that cannot be compared with others. */
+    MALFORMED_VERSION(3, "etcdserver: version must have the form MAJOR.MINOR.PATCH");
 
     private final int grpcCode;
     private final String text;

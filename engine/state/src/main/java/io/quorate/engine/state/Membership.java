@@ -161,6 +161,7 @@ final class Membership {
     }
 
     void apply(Command.ClusterVersion told, WriteBatch batch) {
+        RequestChecks.checkVersion(told.version());
         byte[] version = told.version().getBytes(StandardCharsets.UTF_8);
         batch.put(Keyspaces.CLUSTER, CLUSTER_VERSION, version);
         clusterVersion = Optional.of(told.version());

@@ -1,5 +1,8 @@
 package io.quorate.engine.state;
 
+import io.quorate.api.text.BadValue;
+import io.quorate.api.text.MemberUrl;
+
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -7,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 
 /**
  * What a server refuses before it proposes anything. Pure functions; the order of the checks is
@@ -18,7 +22,29 @@ public final class RequestChecks {
 
     private static final Comparator<byte[]> BYTES = Arrays::compareUnsigned;
 
+    private static final Pattern VERSION = Pattern.compile("\\d{1,9}\\.\\d{1,9}\\.\\d{1,9}");
+
     private RequestChecks() {}
+
+    /**
+     * Parses the peer URLs of a membership change.
+     *
+     * @return the URLs as etcd stores them: trimmed, normalized and sorted
+     * @throws BadValue with etcd's message if the list is empty or a URL is invalid
+     */
+    public static List<String> peerUrls(List<String> given) {
+        if (given.isEmpty()) throw new BadValue("no valid URLs given");
+        return given.stream().map(url -> MemberUrl.parse(url).text()).sorted().toList();
+    }
+
+    /**
+     * Checks a cluster version or downgrade target, such as {@code 3.7.0}.
+     *
+     * @throws EtcdException MALFORMED_VERSION unless it is three numbers separated by dots
+     */
+    public static void checkVersion(String version) {
+        if (!VERSION.matcher(version).matches()) throw EtcdError.MALFORMED_VERSION.exception();
+    }
 
     /**
      * A range needs a key (KV-02). Its sort numbers are checked where they are read, see {@link

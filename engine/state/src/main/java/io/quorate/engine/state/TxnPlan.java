@@ -40,7 +40,7 @@ record TxnPlan(boolean succeeded, List<Command.Op> ops, List<TxnPlan> nested) {
                 case Command.DeleteRangeOp(Command.DeleteRange delete) ->
                         deleted.add(KeyRange.of(delete.key(), delete.rangeEnd()));
                 case Command.TxnOp ignored -> nested.get(next++).check(before, leases, deleted);
-                case Command.EmptyOp ignored -> throw unchecked();
+                case Command.EmptyOp ignored -> throw EtcdError.KEY_NOT_FOUND.exception();
             }
         }
     }

@@ -46,7 +46,9 @@ final class Nodes {
 
     /** The path of the node that ended first, if one has by that time. */
     Optional<String> endedBy(long time) {
-        return nextEnd() > time ? Optional.empty() : Optional.of(ends.getFirst().path);
+        return ends.isEmpty() || nextEnd() > time
+                ? Optional.empty()
+                : Optional.of(ends.getFirst().path);
     }
 
     /**

@@ -7,6 +7,15 @@ import java.util.Deque;
 public final class TreePath {
     public static final String ROOT = "/";
 
+    /** Maximum length of a new key, in characters, not counting {@link Tree#KEYS}. */
+    public static final int KEY_CHARS_MAX = 8 << 10;
+
+    /**
+     * Maximum number of segments in a new key. Each segment is a node that stores its whole path,
+     * so the cost of a key is its length times its depth.
+     */
+    public static final int KEY_SEGMENTS_MAX = 1000;
+
     private TreePath() {}
 
     /** The shortest path of the same meaning: no empty name, no {@code .}, no {@code ..}. */

@@ -2,11 +2,11 @@ package io.quorate.engine.v2;
 
 import io.quorate.api.text.JsonWriter;
 import io.quorate.engine.tree.Change;
-import io.quorate.engine.tree.Children;
 import io.quorate.engine.tree.Tree;
 import io.quorate.engine.tree.TreeAnswer.Found;
 import io.quorate.engine.tree.TreeNode;
 import io.quorate.engine.tree.TreePath;
+import io.quorate.engine.tree.TreeVisitor;
 
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
@@ -90,6 +90,16 @@ final class KeyJson {
     }
 
     private void node(String path, TreeNode node, long modified, Below below) {
+        beginNode(path, node);
+        if (node instanceof TreeNode.Directory directory && below != Below.NOTHING) {
+            var listing = new Listing(below == Below.ALL);
+            listing.traverse(path, directory);
+            listing.endChildren();
+        }
+        endNode(node, modified);
+    }
+
+    private void beginNode(String path, TreeNode node) {
         json.beginObject();
         String key = key(path);
         if (!key.isEmpty()) {
@@ -100,9 +110,9 @@ final class KeyJson {
             case TreeNode.Directory directory -> json.name("dir").value(true);
         }
         life(node.expires());
-        if (node instanceof TreeNode.Directory directory && below != Below.NOTHING) {
-            children(path, directory.children(), below);
-        }
+    }
+
+    private void endNode(TreeNode node, long modified) {
         indexes(modified, node.created());
         json.endObject();
     }
@@ -124,21 +134,36 @@ final class KeyJson {
         }
     }
 
-    private void children(String path, Children children, Below below) {
-        boolean[] any = {false};
-        children.forEach((name, child) -> {
-            if (TreePath.isHidden(name)) {
-                return;
-            }
-            if (!any[0]) {
-                json.name("nodes").beginArray();
-                any[0] = true;
-            }
-            Below its = below == Below.ALL ? Below.ALL : Below.NOTHING;
-            node(TreePath.child(path, name), child, child.modified(), its);
-        });
-        if (any[0]) {
-            json.endArray();
+    /** Writes the visible descendants of a directory. A node without any has no array. */
+    private final class Listing implements TreeVisitor {
+        private final boolean recursive;
+
+        /** Whether the innermost open node has a child, and so an open array. */
+        private boolean inArray;
+
+        Listing(boolean recursive) {
+            this.recursive = recursive;
+        }
+
+        @Override
+        public boolean enter(String path, String name, TreeNode node) {
+            if (TreePath.isHidden(name)) return false;
+            if (!inArray) json.name("nodes").beginArray();
+            beginNode(path, node);
+            inArray = false;
+            if (!recursive) leave(node);
+            return recursive;
+        }
+
+        @Override
+        public void leave(TreeNode node) {
+            endChildren();
+            endNode(node, node.modified());
+            inArray = true;
+        }
+
+        void endChildren() {
+            if (inArray) json.endArray();
         }
     }
 

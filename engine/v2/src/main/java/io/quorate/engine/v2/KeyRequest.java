@@ -46,11 +46,6 @@ record KeyRequest(
         long time) {
     static final String PREFIX = "/v2/keys";
 
-    /** Each name costs a node, which knows its whole path. */
-    private static final int PATH_CHARS_MAX = 8 << 10;
-
-    private static final int NAMES_MAX = 1000;
-
     /**
      * @param time now, in nanoseconds since 1970
      * @throws KeyFailure for the first thing that is wrong
@@ -106,13 +101,13 @@ record KeyRequest(
         String key = PercentCode.decodePath(raw.substring(PREFIX.length()));
         // Jersey takes what follows a semicolon for a parameter of the name before it.
         if (!key.isEmpty() && !key.startsWith("/")) throw new NotFoundException();
-        if (key.length() <= NAMES_MAX) return key;
+        if (key.length() <= TreePath.KEY_SEGMENTS_MAX) return key;
         long names = key.chars().filter(c -> c == '/').count();
-        if (key.length() > PATH_CHARS_MAX || names > NAMES_MAX) {
+        if (key.length() > TreePath.KEY_CHARS_MAX || names > TreePath.KEY_SEGMENTS_MAX) {
             throw KeyFailure.request(
                     RequestError.INVALID_FORM,
                     "a key of %d characters and %d names; no more than %d and %d are taken"
-                            .formatted(key.length(), names, PATH_CHARS_MAX, NAMES_MAX));
+                            .formatted(key.length(), names, TreePath.KEY_CHARS_MAX, TreePath.KEY_SEGMENTS_MAX));
         }
         return key;
     }

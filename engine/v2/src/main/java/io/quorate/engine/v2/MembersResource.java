@@ -1,11 +1,13 @@
 package io.quorate.engine.v2;
 
+import io.quorate.api.text.BadValue;
 import io.quorate.api.text.JsonReader;
 import io.quorate.api.text.JsonWriter;
 import io.quorate.engine.node.MemberIds;
 import io.quorate.engine.state.Command;
 import io.quorate.engine.state.EtcdException;
 import io.quorate.engine.state.Member;
+import io.quorate.engine.state.RequestChecks;
 
 import jakarta.inject.Inject;
 import jakarta.ws.rs.DELETE;
@@ -137,6 +139,8 @@ public final class MembersResource {
                         replica.node().state().isRemovedMember(id)
                                 ? new MessageFailure(410, "Member permanently removed: " + hex)
                                 : new MessageFailure(404, "No such member: " + hex);
+                case BAD_MEMBER_URLS, UNPAIRED_SURROGATE ->
+                        new MessageFailure(400, refused.getMessage());
                 default -> refused;
             };
         }
@@ -148,7 +152,12 @@ public final class MembersResource {
         if (!type.equals(JSON)) {
             throw new MessageFailure(415, "Bad Content-Type " + type + ", accept " + JSON);
         }
-        return answers.body(request, MembersResource::urls);
+        List<String> urls = answers.body(request, MembersResource::urls);
+        try {
+            return RequestChecks.peerUrls(urls);
+        } catch (BadValue e) {
+            throw new MessageFailure(400, e.getMessage());
+        }
     }
 
     private static List<String> urls(String text) {

@@ -102,7 +102,12 @@ final class Replica {
             return future.join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof EtcdException refused) {
-                throw KeyFailure.request(RequestError.RAFT, refused.getMessage());
+                RequestError error =
+                        switch (refused.error()) {
+                            case PATH_TOO_LONG, UNPAIRED_SURROGATE -> RequestError.INVALID_FORM;
+                            default -> RequestError.RAFT;
+                        };
+                throw KeyFailure.request(error, refused.getMessage());
             }
             throw e;
         }

@@ -8,6 +8,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+import java.util.concurrent.FutureTask;
+
 /** Requests that no session holds, for their header fields or for their size. */
 @Timeout(60)
 class OddRequestsTest {
@@ -41,6 +43,53 @@ class OddRequestsTest {
         assertEquals(201, put(1 << 20).head.status());
         assertTrue(put(3 << 20).body().contains("etcdserver: request is too large"));
         assertTrue(put(10 << 20).body().contains("http: POST too large"));
+    }
+
+    @Test
+    void invalidPeerUrlsAreRejectedWithTheReason() {
+        String self = "PUT /v2/members/" + Long.toHexString(member.node.memberId());
+        for (String route : new String[] {"POST /v2/members", self}) {
+            rejected(route + " {\"peerURLs\":[]}", "no valid URLs given");
+            rejected(route + " {}", "no valid URLs given");
+            rejected(route + " {\"peerURLs\":[\"127.0.0.1:9\"]}", "cannot contain colon");
+            rejected(route + " {\"peerURLs\":[\"http://a:9/\"]}", "must not contain a path");
+        }
+    }
+
+    @Test
+    void peerUrlsAreTrimmedAndSorted() {
+        String self = "PUT /v2/members/" + Long.toHexString(member.node.memberId());
+
+        var reply = member.send(self + " {\"peerURLs\":[\"http://b:1 \",\"http://a:1\"]}");
+
+        assertEquals(204, reply.head.status());
+        assertTrue(member.send("GET /v2/members").body().contains("[\"http://a:1\",\"http://b:1\"]"));
+    }
+
+    @Test
+    void accountNameAboveTheKeyLimitIsRejected() {
+        String name = "n".repeat(9000);
+
+        rejected(
+                "PUT /v2/auth/roles/%s {\"role\":\"%s\"}".formatted(name, name),
+                "exceeds 8192 characters");
+    }
+
+    @Test
+    void deepestKeyIsListedOnASmallStack() throws Exception {
+        assertEquals(201, member.send("PUT /v2/keys" + "/n".repeat(1000) + " value=leaf").head.status());
+        var listing = new FutureTask<>(() -> member.send("GET /v2/keys/n?recursive=true").body());
+
+        Thread.ofPlatform().stackSize(256 << 10).start(listing);
+
+        assertTrue(listing.get().contains("\"value\":\"leaf\""));
+    }
+
+    private void rejected(String request, String reason) {
+        TestMember.Reply reply = member.send(request);
+        String body = reply.body();
+        assertEquals(400, reply.head.status(), body);
+        assertTrue(body.contains(reason), body);
     }
 
     private TestMember.Reply put(int bytes) {

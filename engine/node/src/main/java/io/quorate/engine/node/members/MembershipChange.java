@@ -5,10 +5,10 @@ import io.quorate.engine.raft.ConfChange;
 import io.quorate.engine.raft.ConfChangeCodec;
 import io.quorate.engine.raft.Entry;
 import io.quorate.engine.raft.EntryType;
+import io.quorate.engine.raft.RawNode;
 import io.quorate.engine.state.Command;
 import io.quorate.engine.state.Member;
 import io.quorate.engine.state.MemberJson;
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
@@ -61,14 +61,25 @@ public final class MembershipChange {
         };
     }
 
+    /** Returns whether Raft reserves this ID, so that no member can have it. */
+    public static boolean isReservedId(long id) {
+        return id == 0 || RawNode.isLocalTarget(id);
+    }
+
     /**
-     * The command that a change of the log stands for.
+     * Decodes the command in a configuration change entry.
      *
-     * @throws StorageException.Corruption for one that this release does not know
+     * @throws IllegalArgumentException if the entry is malformed, or if Raft and the state machine
+     *     would derive different memberships from it
+     * @throws StorageException.Corruption for a joint change, which only a later release writes
      */
-    public static Command command(ConfChange change, Applied at) {
-        if (change.steps().size() != 1) {
-            throw unknown(change, at, null);
+    public static Command decode(Entry entry) {
+        ConfChange change = ConfChangeCodec.decode(entry);
+        if (change.steps().size() != 1 || change.transition() != ConfChange.Transition.AUTO) {
+            throw new StorageException.Corruption(
+                    "entry %d of the Raft log is a membership change not known to release %s (%s); start the release that wrote it"
+                            .formatted(entry.index(), Version.ETCD, change.steps()),
+                    null);
         }
         ConfChange.Step step = change.steps().getFirst();
         try {
@@ -76,15 +87,15 @@ public final class MembershipChange {
                 case ADD_NODE ->
                         MemberJson.isPromotion(change.context())
                                 ? new Command.MemberPromote(step.id())
-                                : new Command.MemberAdd(MemberJson.read(change.context()));
-                case ADD_LEARNER_NODE -> new Command.MemberAdd(MemberJson.read(change.context()));
+                                : addition(step, MemberJson.read(change.context()));
+                case ADD_LEARNER_NODE -> addition(step, MemberJson.read(change.context()));
                 case REMOVE_NODE -> new Command.MemberRemove(step.id());
                 case UPDATE_NODE ->
                         new Command.MemberUpdate(
                                 step.id(), MemberJson.read(change.context()).peerUrls());
             };
         } catch (StorageException.Corruption e) {
-            throw unknown(change, at, e);
+            throw new IllegalArgumentException("the context of " + step + " is not a member", e);
         }
     }
 
@@ -96,8 +107,11 @@ public final class MembershipChange {
                 EntryType type = EntryType.values()[entry.type()];
                 if (type != EntryType.NORMAL) {
                     var encoded = new Entry(entry.term(), entry.index(), type, entry.data());
-                    var at = new Applied(entry.index(), entry.term());
-                    changes.add(command(ConfChangeCodec.decode(encoded), at));
+                    try {
+                        changes.add(decode(encoded));
+                    } catch (IllegalArgumentException malformed) {
+                        // Applying it changes nothing either.
+                    }
                 }
                 next = entry.index() + 1;
             }
@@ -105,11 +119,12 @@ public final class MembershipChange {
         return changes;
     }
 
-    private static StorageException.Corruption unknown(
-            ConfChange change, Applied at, Exception cause) {
-        return new StorageException.Corruption(
-                "entry %d of the Raft log is a membership change not known to release %s (%s); start the release that wrote it"
-                        .formatted(at.index(), Version.ETCD, change.steps()),
-                cause);
+    private static Command addition(ConfChange.Step step, Member member) {
+        boolean learner = step.kind() == ConfChange.Kind.ADD_LEARNER_NODE;
+        if (isReservedId(step.id()) || member.id() != step.id() || member.learner() != learner) {
+            throw new IllegalArgumentException(
+                    step + " has a reserved ID or does not match its member record");
+        }
+        return new Command.MemberAdd(member);
     }
 }
