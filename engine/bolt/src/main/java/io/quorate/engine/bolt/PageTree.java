@@ -111,7 +111,9 @@ final class PageTree {
      * role names from before names were validated, and a backup must not fail or lose them.
      */
     private static void checkKey(byte[] key) {
-        if (key.length == 0) throw new IllegalArgumentException("bbolt does not allow an empty key");
+        if (key.length == 0) {
+            throw new IllegalArgumentException("bbolt does not allow an empty key");
+        }
     }
 
     private static void checkOrder(byte[] last, byte[] key) {

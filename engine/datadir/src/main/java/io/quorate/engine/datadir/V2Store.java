@@ -63,7 +63,9 @@ public record V2Store(Tree tree, SortedMap<String, String> cluster) {
 
     private void writeCluster(String path, JsonWriter json) {
         if (cluster.containsKey(path)) {
-            begin(path, new TreeNode.File(cluster.get(path), 0, 0, 0), json).nullValue().endObject();
+            begin(path, new TreeNode.File(cluster.get(path), 0, 0, 0), json)
+                    .nullValue()
+                    .endObject();
             return;
         }
         String prefix = path + "/";

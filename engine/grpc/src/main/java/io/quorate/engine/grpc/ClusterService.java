@@ -29,7 +29,6 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
     /** Headers of this service tell no revision: the members do not depend on the keys (CL-12). */
     private static final long NO_REVISION = 0;
 
-
     private final Node node;
     private final Callers callers;
     private final Answers answers;

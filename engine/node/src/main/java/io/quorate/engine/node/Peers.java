@@ -284,10 +284,7 @@ final class Peers implements PeerSender, AutoCloseable {
         }
         var fields =
                 LogFields.of(
-                        "local-member-id",
-                        hex(identity.memberId()),
-                        "remote-peer-id",
-                        hex(peer));
+                        "local-member-id", hex(identity.memberId()), "remote-peer-id", hex(peer));
         if (!error.isEmpty()) {
             fields.put("error", error);
         }

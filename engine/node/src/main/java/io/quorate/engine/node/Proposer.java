@@ -24,9 +24,9 @@ import java.util.function.LongSupplier;
 
 /**
  * The way of a command from its caller to the raft loop. What cannot be taken in is refused before
- * anything was done for it: when the member ends, when {@link ProposalValidator} rejects it, when the state is full, when too much waits
- * already, when the command is too large. What can is encoded, registered and posted. All of it
- * happens in the caller's thread, and without a lock.
+ * anything was done for it: when the member ends, when {@link ProposalValidator} rejects it, when
+ * the state is full, when too much waits already, when the command is too large. What can is
+ * encoded, registered and posted. All of it happens in the caller's thread, and without a lock.
  */
 final class Proposer {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");

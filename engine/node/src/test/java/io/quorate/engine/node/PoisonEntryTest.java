@@ -216,7 +216,10 @@ final class PoisonEntryTest {
             }
             cluster.awaitReady();
 
-            await(cluster.leader().node.reconfigure(new Command.MemberUpdate(id, List.of("http://a:1"))));
+            await(
+                    cluster.leader()
+                            .node
+                            .reconfigure(new Command.MemberUpdate(id, List.of("http://a:1"))));
         }
     }
 
@@ -301,7 +304,8 @@ final class PoisonEntryTest {
             List<LogEntry> appended = new ArrayList<>();
             for (Entry entry : entries) {
                 long index = log.lastIndex() + 1 + appended.size();
-                appended.add(new LogEntry(index, hard.term(), entry.type().ordinal(), entry.data()));
+                appended.add(
+                        new LogEntry(index, hard.term(), entry.type().ordinal(), entry.data()));
             }
             var committed = new HardState(hard.term(), hard.vote(), appended.getLast().index());
             await(log.append(appended, committed));
@@ -326,14 +330,27 @@ final class PoisonEntryTest {
             List<Entry> entries) {
         var proposal =
                 new Message(
-                        MessageType.PROP, to.id(), from.id(), 0, 0, 0, entries, 0, 0, null, false,
-                        0, new byte[0], List.of());
+                        MessageType.PROP,
+                        to.id(),
+                        from.id(),
+                        0,
+                        0,
+                        0,
+                        entries,
+                        0,
+                        0,
+                        null,
+                        false,
+                        0,
+                        new byte[0],
+                        List.of());
         cluster.network.inject(from.id(), to.id(), MessageCodec.encode(proposal));
     }
 
     private static Entry entry(Command command) {
         if (!MembershipChange.isOne(command)) {
-            return new Entry(0, 0, EntryType.NORMAL, CommandCodec.encode(1, command, Caller.NOBODY));
+            return new Entry(
+                    0, 0, EntryType.NORMAL, CommandCodec.encode(1, command, Caller.NOBODY));
         }
         byte[] data = ConfChangeCodec.encode(MembershipChange.of(1, command));
         return new Entry(0, 0, EntryType.CONF_CHANGE, data);

@@ -107,7 +107,11 @@ record KeyRequest(
             throw KeyFailure.request(
                     RequestError.INVALID_FORM,
                     "a key of %d characters and %d names; no more than %d and %d are taken"
-                            .formatted(key.length(), names, TreePath.KEY_CHARS_MAX, TreePath.KEY_SEGMENTS_MAX));
+                            .formatted(
+                                    key.length(),
+                                    names,
+                                    TreePath.KEY_CHARS_MAX,
+                                    TreePath.KEY_SEGMENTS_MAX));
         }
         return key;
     }

@@ -63,7 +63,8 @@ class OddRequestsTest {
         var reply = member.send(self + " {\"peerURLs\":[\"http://b:1 \",\"http://a:1\"]}");
 
         assertEquals(204, reply.head.status());
-        assertTrue(member.send("GET /v2/members").body().contains("[\"http://a:1\",\"http://b:1\"]"));
+        assertTrue(
+                member.send("GET /v2/members").body().contains("[\"http://a:1\",\"http://b:1\"]"));
     }
 
     @Test
@@ -77,7 +78,8 @@ class OddRequestsTest {
 
     @Test
     void deepestKeyIsListedOnASmallStack() throws Exception {
-        assertEquals(201, member.send("PUT /v2/keys" + "/n".repeat(1000) + " value=leaf").head.status());
+        assertEquals(
+                201, member.send("PUT /v2/keys" + "/n".repeat(1000) + " value=leaf").head.status());
         var listing = new FutureTask<>(() -> member.send("GET /v2/keys/n?recursive=true").body());
 
         Thread.ofPlatform().stackSize(256 << 10).start(listing);
