@@ -29,8 +29,8 @@ public final class JsonReader {
     private static final int DEPTH_MAX = 50;
 
     /**
-     * Bounds the stack of callers that read a recursive structure. A directory of the v2 API takes
-     * two levels.
+     * Bounds the state of callers that read a nested structure; a v2 directory takes two levels.
+     * Recursion this deep can overflow a default thread stack.
      */
     private static final int NESTING_MAX = 4096;
 

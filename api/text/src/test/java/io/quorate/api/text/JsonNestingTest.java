@@ -10,10 +10,10 @@ class JsonNestingTest {
     }
 
     @Test
-    void recursiveCallerIsStoppedAtTheNestingLimit() {
-        readArray(new JsonReader("[".repeat(4000) + "]".repeat(4000)));
-        var tooDeep = new JsonReader("[".repeat(5000) + "]".repeat(5000));
-        assertThrows(IllegalArgumentException.class, () -> readArray(tooDeep));
+    void nestingBeyondTheLimitIsRejected() {
+        var json = new JsonReader("[".repeat(5000) + "]".repeat(5000));
+        for (int depth = 0; depth < 4096; depth++) json.beginArray();
+        assertThrows(IllegalArgumentException.class, json::beginArray);
     }
 
     @Test

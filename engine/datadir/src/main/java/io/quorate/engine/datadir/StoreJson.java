@@ -10,6 +10,8 @@ import io.quorate.engine.tree.TreePath;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
@@ -39,7 +41,7 @@ final class StoreJson {
         JsonReader json = new JsonReader(text);
         for (boolean more = json.beginObject(); more; more = json.moreFields()) {
             switch (json.name()) {
-                case "Root" -> new StoreJson(json, loader, members).node(TreePath.ROOT);
+                case "Root" -> new StoreJson(json, loader, members).readTree();
                 case "CurrentIndex" -> loader.startAt(Long.parseLong(json.word()));
                 default -> json.skip();
             }
@@ -47,47 +49,83 @@ final class StoreJson {
         json.end();
     }
 
-    private void node(String path) {
-        boolean directory = false;
+    /** A node whose JSON object has been opened but not yet closed. */
+    private static final class OpenNode {
+        final String path;
+        boolean moreFields;
+        boolean inChildren;
+        boolean moreChildren;
+        boolean directory;
         String value = "";
-        long created = 0;
-        long modified = 0;
-        long expires = 0;
-        for (boolean more = json.beginObject(); more; more = json.moreFields()) {
-            switch (json.name()) {
-                case "CreatedIndex" -> created = Long.parseLong(json.word());
-                case "ModifiedIndex" -> modified = Long.parseLong(json.word());
-                case "ExpireTime" -> expires = nanos(json.text());
-                case "Value" -> value = json.text();
-                case "Children" -> directory = children(path);
-                default -> json.skip();
-            }
-        }
-        if (!path.startsWith(Tree.KEYS + "/") && !(path + "/").startsWith(Tree.AUTH + "/")) {
-            if (!directory) members.accept(path, value);
-        } else {
-            loader.add(
-                    path,
-                    directory
-                            ? new TreeNode.Directory(Children.NONE, expires, modified, created)
-                            : new TreeNode.File(value, expires, modified, created));
+        long created;
+        long modified;
+        long expires;
+
+        OpenNode(String path, boolean moreFields) {
+            this.path = path;
+            this.moreFields = moreFields;
         }
     }
 
-    /** Whether there can be any: a file says null. */
-    private boolean children(String path) {
-        if (json.kind() != JsonReader.Kind.OBJECT) {
-            json.skip();
-            return false;
-        }
-        for (boolean more = json.beginObject(); more; more = json.moreFields()) {
-            String name = json.name();
-            if (name.isEmpty() || name.contains("/") || name.equals(".") || name.equals("..")) {
-                throw new IllegalArgumentException("invalid node name \"" + name + "\" in " + path);
+    /** Reads the tree without recursion, because clients choose its depth. */
+    private void readTree() {
+        Deque<OpenNode> open = new ArrayDeque<>();
+        open.push(new OpenNode(TreePath.ROOT, json.beginObject()));
+        while (!open.isEmpty()) {
+            OpenNode node = open.peek();
+            if (node.moreChildren) {
+                open.push(new OpenNode(childPath(node.path), json.beginObject()));
+            } else if (node.inChildren) {
+                node.inChildren = false;
+                node.moreFields = json.moreFields();
+            } else if (node.moreFields) {
+                readField(node);
+                if (!node.inChildren) node.moreFields = json.moreFields();
+            } else {
+                add(open.pop());
+                if (!open.isEmpty()) open.peek().moreChildren = json.moreFields();
             }
-            node(TreePath.child(path, name));
         }
-        return true;
+    }
+
+    private void readField(OpenNode node) {
+        switch (json.name()) {
+            case "CreatedIndex" -> node.created = Long.parseLong(json.word());
+            case "ModifiedIndex" -> node.modified = Long.parseLong(json.word());
+            case "ExpireTime" -> node.expires = nanos(json.text());
+            case "Value" -> node.value = json.text();
+            case "Children" -> {
+                // A file has null here.
+                node.directory = json.kind() == JsonReader.Kind.OBJECT;
+                node.inChildren = node.directory;
+                if (node.directory) node.moreChildren = json.beginObject();
+                else json.skip();
+            }
+            default -> json.skip();
+        }
+    }
+
+    private String childPath(String parent) {
+        String name = json.name();
+        if (name.isEmpty() || name.contains("/") || name.equals(".") || name.equals("..")) {
+            throw new IllegalArgumentException("invalid node name \"" + name + "\" in " + parent);
+        }
+        return TreePath.child(parent, name);
+    }
+
+    private void add(OpenNode node) {
+        String path = node.path;
+        if (!path.startsWith(Tree.KEYS + "/") && !(path + "/").startsWith(Tree.AUTH + "/")) {
+            if (!node.directory) members.accept(path, node.value);
+        } else {
+            loader.add(
+                    path,
+                    node.directory
+                            ? new TreeNode.Directory(
+                                    Children.NONE, node.expires, node.modified, node.created)
+                            : new TreeNode.File(
+                                    node.value, node.expires, node.modified, node.created));
+        }
     }
 
     private static long nanos(String time) {

@@ -15,16 +15,16 @@ import java.util.concurrent.FutureTask;
 /** The Raft thread encodes the v2 store, so a stack overflow there would stop the leader. */
 final class V2StoreDepthTest {
     @Test
-    void deepestTreeIsEncodedOnASmallStack() throws Exception {
+    void deepestTreeIsEncodedAndParsedOnASmallStack() throws Exception {
         Tree tree = new Tree();
         String deepest = Tree.KEYS + "/n".repeat(TreePath.KEY_SEGMENTS_MAX);
         for (String path : new String[] {deepest, "/1/a", "/1/n/a", "/1/n/z", "/1/z/z"}) {
             tree.apply(new TreeCommand.Set(path, "v", false, 0, false, 1), TreeRows.NOWHERE);
         }
-        var json = new FutureTask<>(new V2Store(tree, new TreeMap<>())::json);
+        var copy = new FutureTask<>(() -> V2Store.parse(new V2Store(tree, new TreeMap<>()).json()));
 
-        Thread.ofPlatform().stackSize(160 << 10).start(json);
+        Thread.ofPlatform().stackSize(160 << 10).start(copy);
 
-        assertEquals(tree.hash(), V2Store.parse(json.get()).tree().hash());
+        assertEquals(tree.hash(), copy.get().tree().hash());
     }
 }
