@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 
 import io.grpc.stub.StreamObserver;
+import io.quorate.api.http.HttpClient;
+import io.quorate.api.http.Request;
+import io.quorate.api.http.TlsLayer;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
@@ -27,10 +30,8 @@ import org.junit.jupiter.api.Test;
 
 import java.net.HttpURLConnection;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -84,13 +85,13 @@ final class AnyMemberServesTest extends ServerCluster {
         // More than a stream has in flight; only one of the leases exists.
         List<Integer> ids = IntStream.rangeClosed(1, 3000).boxed().toList();
         String body = ids.stream().map(id -> "{\"ID\":" + id + "}").collect(Collectors.joining());
-        URI url = URI.create(follower.clientUrls().getFirst().text() + "/v3/lease/keepalive");
-        var request = HttpRequest.newBuilder(url).POST(HttpRequest.BodyPublishers.ofString(body));
-        try (var client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+        Duration timeout = Duration.ofSeconds(60);
+        Request request =
+                Request.of("POST", "/v3/lease/keepalive", timeout)
+                        .withBody("application/json", body.getBytes(StandardCharsets.UTF_8));
+        try (var client = new HttpClient(TlsLayer.DEFAULT, timeout, 1)) {
             List<String> lines =
-                    client.send(request.build(), HttpResponse.BodyHandlers.ofLines())
-                            .body()
-                            .toList();
+                    client.send(follower.clientUrls().getFirst(), request).text().lines().toList();
             assertEquals(ids.size(), lines.size());
             for (int id : ids) {
                 String end = "\"ID\":\"" + id + (id == 7 ? "\",\"TTL\":\"600\"}}" : "\"}}");
