@@ -209,6 +209,8 @@ class NodeTest {
     @Tag("SE-23")
     void aWriteThatTimedOutMayStillBeAppliedOnce() {
         member.ready();
+        // The member is ready just before its start-up proposals complete; they must not time out.
+        await(member.put("before", ""));
         log.hold();
         CompletableFuture<Result> write = member.put("k", "v");
         await(member.node.linearizablePoint());
