@@ -21,6 +21,9 @@ import java.util.function.Consumer;
  * the apply thread; any thread takes the newest {@link #state}.
  */
 final class AuthStore {
+    /** The value size that every storage plugin must support. */
+    private static final int RECORD_BYTES_MAX = 8 << 20;
+
     private static final byte[] ENABLED = AuthRows.utf8("authEnabled");
     private static final byte[] REVISION = AuthRows.utf8("authRevision");
     private static final byte[] ON = {1};
@@ -88,7 +91,7 @@ final class AuthStore {
             case AuthCommand.UserDelete(String name) -> deleteUser(name, batch);
             case AuthCommand.UserChangePassword change -> changePassword(change, batch);
             case AuthCommand.UserGrantRole(String user, String role) ->
-                    grantRole(user, role, batch);
+                    grantRole(user, role, amongEtcd, batch);
             case AuthCommand.UserRevokeRole(String user, String role) ->
                     revokeRole(user, role, batch);
             case AuthCommand.RoleAdd(String name) -> addRole(name, batch);
@@ -174,14 +177,16 @@ final class AuthStore {
     }
 
     /** Gives a user a role (AU-11). The role root need not be there. */
-    private void grantRole(String name, String role, WriteBatch batch) {
+    private void grantRole(String name, String role, boolean amongEtcd, WriteBatch batch) {
         User user = existingUser(name);
         if (!role.equals(User.ROOT)) existingRole(role);
         if (user.roles().contains(role)) return;
         List<String> roles = new ArrayList<>(user.roles());
         roles.add(role);
         roles.sort(AuthState.BY_BYTES);
-        save(user.withRoles(roles), batch);
+        User granted = user.withRoles(roles);
+        if (!amongEtcd) checkSize(AuthRows.encode(granted));
+        save(granted, batch);
     }
 
     /** Takes a role from a user (AU-12). */
@@ -242,7 +247,17 @@ final class AuthStore {
         }
         if (!replaced) permissions.add(added);
         permissions.sort(Comparator.comparing(Permission::key, Arrays::compareUnsigned));
-        save(new Role(role.name(), List.copyOf(permissions)), batch);
+        Role granted = new Role(role.name(), List.copyOf(permissions));
+        if (!amongEtcd) checkSize(AuthRows.encode(granted));
+        save(granted, batch);
+    }
+
+    /**
+     * Keeps grants from growing a record beyond what a backend stores. Concurrent grants add up, so
+     * this cannot be checked before the proposal. etcd has no such limit.
+     */
+    private static void checkSize(byte[] record) {
+        if (record.length > RECORD_BYTES_MAX) throw EtcdError.TOO_MANY_GRANTS.exception();
     }
 
     /** Takes a permission from a role (AU-18). */

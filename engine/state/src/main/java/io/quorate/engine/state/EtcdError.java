@@ -78,6 +78,8 @@ public enum EtcdError {
     STREAM_FILTERS(12, "RangeStream does not support revision filters"),
     /** Not an etcd error: a user or role name that does not fit a bbolt key. */
     NAME_TOO_LONG(3, "etcdserver: user or role name exceeds 32768 bytes; use a shorter name"),
+    /** Not an etcd error: a user or role record that a storage plugin may not be able to store. */
+    TOO_MANY_GRANTS(3, "etcdserver: grants of one user or role exceed 8 MiB; revoke some first"),
     /** Not an etcd error: a v2 path that is too expensive to store. */
     PATH_TOO_LONG(3, "etcdserver: v2 path exceeds 8192 characters or 1000 segments; shorten it"),
     /** Not an etcd error: a string that UTF-8 cannot represent. */

@@ -93,6 +93,29 @@ class AuthTest {
     // ---- users and roles
 
     @Test
+    void grantsCannotGrowARoleBeyondTheValueLimitOfStorage() {
+        String mebibyte = "k".repeat(1 << 20);
+        apply(new AuthCommand.RoleAdd("r"));
+        for (int i = 0; i < 7; i++) apply(grant("r", Permission.READ, i + mebibyte, NONE));
+        AuthCommand last = grant("r", Permission.READ, 7 + mebibyte, NONE);
+        refused(EtcdError.TOO_MANY_GRANTS, last);
+
+        apply(new AuthCommand.RoleRevokePermission("r", bytes(0 + mebibyte), NONE));
+        apply(last);
+    }
+
+    @Test
+    void grantsCannotGrowAUserBeyondTheValueLimitOfStorage() {
+        String first = "a".repeat(4 << 20);
+        String second = "b".repeat(4 << 20);
+        apply(user("u"));
+        apply(new AuthCommand.RoleAdd(first));
+        apply(new AuthCommand.RoleAdd(second));
+        apply(new AuthCommand.UserGrantRole("u", first));
+        refused(EtcdError.TOO_MANY_GRANTS, new AuthCommand.UserGrantRole("u", second));
+    }
+
+    @Test
     @Tag("AU-05")
     @Tag("AU-07")
     @Tag("AU-08")
