@@ -89,7 +89,7 @@ final class Registration implements AutoCloseable {
     }
 
     /** Empty for what somebody else has written there. */
-    private static Optional<Member> member(String json) {
+    static Optional<Member> member(String json) {
         try {
             if (JsonReader.parse(json) instanceof Map<?, ?> endpoint
                     && endpoint.get("Addr") instanceof String address) {

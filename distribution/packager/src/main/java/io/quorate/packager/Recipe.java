@@ -4,13 +4,22 @@ import io.quorate.cli.Distribution;
 
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.events.AliasEvent;
+import org.snakeyaml.engine.v2.events.CollectionEndEvent;
+import org.snakeyaml.engine.v2.events.CollectionStartEvent;
+import org.snakeyaml.engine.v2.events.Event;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+import org.snakeyaml.engine.v2.parser.ParserImpl;
+import org.snakeyaml.engine.v2.scanner.StreamReader;
 import org.snakeyaml.engine.v2.schema.FailsafeSchema;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,12 +55,14 @@ record Recipe(
                     "plugins",
                     "defaults");
 
+    private static final int DEPTH_MAX = 100;
+
     /** Takes names and versions that dpkg, rpm and registries of images all take. */
     Recipe {
-        if (!name.matches("[a-z][a-z0-9]+(-[a-z0-9]+)*")) {
+        if (!name.matches("[a-z][a-z0-9]+(-[a-z0-9]+)*+")) {
             throw new PackException("name is \"" + name + "\"; it must look like acme-store");
         }
-        if (!version.matches("[0-9]\\p{Alnum}*([.-]\\p{Alnum}+)*")) {
+        if (!version.matches("[0-9]\\p{Alnum}*([.-]\\p{Alnum}+)*+")) {
             throw new PackException(
                     "version is \"" + version + "\"; it must look like 1.2.0 or 1.2.0-rc.1");
         }
@@ -79,7 +90,7 @@ record Recipe(
                 text(keys, "product"),
                 text(keys, "support"),
                 text(keys, "license").orElse("Apache-2.0"),
-                texts(keys, "license-texts").stream().map(folder::resolve).toList(),
+                licenseTexts(folder, texts(keys, "license-texts")),
                 texts(keys, "without"),
                 texts(keys, "plugins"),
                 defaults(map("defaults", keys.get("defaults"))));
@@ -112,12 +123,43 @@ record Recipe(
                         .setSchema(new FailsafeSchema())
                         .build();
         try {
+            String text = Files.readString(file);
+            checkStructure(file, new ParserImpl(settings, new StreamReader(settings, text)));
             List<Object> documents = new ArrayList<>();
-            new Load(settings).loadAllFromString(Files.readString(file)).forEach(documents::add);
+            new Load(settings).loadAllFromString(text).forEach(documents::add);
             if (documents.size() == 1) return documents.getFirst();
             throw new PackException(file + " must be one YAML document, with a name at least");
         } catch (YamlEngineException e) {
             throw new PackException(e.getMessage());
+        }
+    }
+
+    /** Bounds the depth and the expanded size of the document, since loading is recursive. */
+    private static void checkStructure(Path file, ParserImpl events) {
+        // Whether each open collection has an anchor.
+        Deque<Boolean> anchored = new ArrayDeque<>();
+        while (events.hasNext()) {
+            Event event = events.next();
+            if (event instanceof CollectionStartEvent start) {
+                anchored.push(start.getAnchor().isPresent());
+            } else if (event instanceof CollectionEndEvent) {
+                anchored.pop();
+            } else if (event instanceof AliasEvent && anchored.contains(true)) {
+                throw new PackException(
+                        file + " has an alias inside an anchored list or map; write out its value");
+            }
+            if (anchored.size() > DEPTH_MAX) {
+                throw new PackException(
+                        file + " is nested more than " + DEPTH_MAX + " levels deep");
+            }
+        }
+    }
+
+    private static List<Path> licenseTexts(Path folder, List<String> names) {
+        try {
+            return names.stream().map(folder::resolve).toList();
+        } catch (InvalidPathException e) {
+            throw new PackException("license-texts has an invalid path: " + e.getReason());
         }
     }
 

@@ -42,6 +42,17 @@ record Source(String text, String checksum, List<String> repositories, Optional<
      * @throws IOException when they are not there, or not sound
      */
     void fetch(Path folder) throws IOException {
+        try {
+            fetchInto(folder);
+        } catch (IllegalArgumentException e) {
+            throw new IOException(
+                    "%s has an invalid URL or file name (%s); nothing was installed"
+                            .formatted(text, e.getMessage()),
+                    e);
+        }
+    }
+
+    private void fetchInto(Path folder) throws IOException {
         Path file = Path.of(text.replaceFirst("^file:(//)?", ""));
         if (Files.isDirectory(file)) {
             copyAll(file, folder);

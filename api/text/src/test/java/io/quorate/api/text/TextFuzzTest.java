@@ -43,6 +43,15 @@ class TextFuzzTest {
                 "unix://localhost:2379,unixs:///run/etcd%20a.sock");
     }
 
+    @FuzzTarget(rejects = IllegalArgumentException.class, maxLength = 256)
+    void logRotation(byte[] input) {
+        RotatingFile.Rules.parse(new String(input, StandardCharsets.UTF_8));
+    }
+
+    static List<String> logRotationSeeds() {
+        return List.of("{\"maxsize\":1,\"MaxAge\":2,\"maxbackups\":0,\"compress\":true}");
+    }
+
     /** The first byte selects the parser. */
     @FuzzTarget(rejects = BadValue.class)
     void goText(byte[] input) {

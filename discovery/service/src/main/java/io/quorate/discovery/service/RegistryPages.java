@@ -113,18 +113,22 @@ public final class RegistryPages implements HttpService {
     }
 
     private static Map<String, String> form(ServerRequest request) {
-        Map<String, String> form = new HashMap<>();
-        if (!request.content().hasEntity()) return form;
+        if (!request.content().hasEntity()) return Map.of();
         try (InputStream in = request.content().inputStream()) {
-            String text = new String(in.readNBytes(FORM_BYTES_MAX), StandardCharsets.UTF_8);
-            for (String pair : text.split("&")) {
-                int equals = pair.indexOf('=');
-                if (equals > 0) form.put(pair.substring(0, equals), decoded(pair, equals + 1));
-            }
-            return form;
+            return parseForm(new String(in.readNBytes(FORM_BYTES_MAX), StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Parses {@code application/x-www-form-urlencoded}; a malformed value becomes empty. */
+    static Map<String, String> parseForm(String text) {
+        Map<String, String> form = new HashMap<>();
+        for (String pair : text.split("&")) {
+            int equals = pair.indexOf('=');
+            if (equals > 0) form.put(pair.substring(0, equals), decoded(pair, equals + 1));
+        }
+        return form;
     }
 
     private static String decoded(String pair, int from) {

@@ -140,7 +140,7 @@ class RegistryTest {
     }
 
     /** Tokens in the heap; time passes only in {@code onWait}. */
-    private static final class Heap implements TokenStore {
+    static final class Heap implements TokenStore {
         private final Map<String, Entry> sizes = new HashMap<>();
         private final Map<String, List<Entry>> members = new HashMap<>();
         private long revision;

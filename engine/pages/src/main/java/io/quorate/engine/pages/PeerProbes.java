@@ -186,6 +186,11 @@ final class PeerProbes implements HttpService {
                         .first("revision")
                         .map(text -> "{\"revision\":" + text + "}")
                         .orElseGet(() -> body(request));
+        return parseRevision(asked);
+    }
+
+    /** Parses the JSON of a hash request; returns empty if it is malformed. */
+    static Optional<Long> parseRevision(String asked) {
         try {
             JsonReader json = new JsonReader(asked);
             long revision = 0;

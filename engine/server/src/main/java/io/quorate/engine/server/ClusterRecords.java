@@ -55,7 +55,11 @@ record ClusterRecords(List<Member> members, List<String> removed, String version
         for (String path : files.keySet()) {
             if (path.startsWith(REMOVED)) removed.add(path.substring(REMOVED.length()));
             if (path.startsWith(MEMBERS) && path.endsWith(RAFT_ATTRIBUTES)) {
-                members.add(member(path.substring(MEMBERS.length(), path.lastIndexOf('/')), files));
+                int end = path.lastIndexOf('/');
+                if (end <= MEMBERS.length()) {
+                    throw new IllegalArgumentException(path + " has no member ID");
+                }
+                members.add(member(path.substring(MEMBERS.length(), end), files));
             }
         }
         return new ClusterRecords(members, removed, files.getOrDefault(VERSION, ""));

@@ -9,9 +9,9 @@ import io.quorate.engine.tree.TreeNode;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.BufferedOutputStream;
-import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -92,22 +92,34 @@ final class KeyTransformer implements AutoCloseable {
     }
 
     private void read(Consumer<KeyValue> keys) {
-        try (DataInputStream in = new DataInputStream(process.getInputStream())) {
-            while (true) {
-                byte[] first = in.readNBytes(Long.BYTES);
-                if (first.length == 0) return;
-                if (first.length < Long.BYTES) throw new EOFException();
-                long length = ByteBuffer.wrap(first).order(ByteOrder.LITTLE_ENDIAN).getLong();
-                byte[] row = in.readNBytes(Math.toIntExact(length));
-                if (row.length < length) throw new EOFException();
-                keys.accept(KeyRows.decode(row));
-            }
+        try (InputStream in = process.getInputStream()) {
+            readRecords(in, keys);
         } catch (IOException
                 | ArithmeticException
                 | IllegalArgumentException
                 | StorageException e) {
             process.destroy();
             throw new CompletionException(e);
+        }
+    }
+
+    /**
+     * Reads length-prefixed keys until the stream ends.
+     *
+     * @throws EOFException if it ends within a record
+     * @throws ArithmeticException if a length does not fit an {@code int}
+     * @throws IllegalArgumentException if a length is negative
+     * @throws StorageException.Corruption if a record is not a key
+     */
+    static void readRecords(InputStream in, Consumer<KeyValue> keys) throws IOException {
+        while (true) {
+            byte[] first = in.readNBytes(Long.BYTES);
+            if (first.length == 0) return;
+            if (first.length < Long.BYTES) throw new EOFException();
+            long length = ByteBuffer.wrap(first).order(ByteOrder.LITTLE_ENDIAN).getLong();
+            byte[] row = in.readNBytes(Math.toIntExact(length));
+            if (row.length < length) throw new EOFException();
+            keys.accept(KeyRows.decode(row));
         }
     }
 

@@ -160,7 +160,7 @@ public final class MembersResource {
         }
     }
 
-    private static List<String> urls(String text) {
+    static List<String> urls(String text) {
         JsonReader json = new JsonReader(text);
         List<String> urls = new ArrayList<>();
         for (boolean more = json.beginObject(); more; more = json.moreFields()) {

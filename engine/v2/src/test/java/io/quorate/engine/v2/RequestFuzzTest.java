@@ -43,6 +43,15 @@ class RequestFuzzTest {
                 "d?dir=true\nd/e?prevIndex=3&prevValue=v&noValueOnSuccess=1\nd?recursive=t");
     }
 
+    @FuzzTarget(rejects = IllegalArgumentException.class, maxLength = 256, saveGenerated = false)
+    void member(byte[] input) {
+        MembersResource.urls(new String(input, UTF_8));
+    }
+
+    static List<String> memberSeeds() {
+        return List.of("{\"name\":\"a\",\"peerURLs\":[\"http://a:2380\",\"http://b:2380\"]}");
+    }
+
     @FuzzTarget(rejects = IllegalArgumentException.class)
     void accounts(byte[] input) {
         String text = new String(input, UTF_8);

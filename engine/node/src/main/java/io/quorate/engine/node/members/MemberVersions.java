@@ -49,11 +49,20 @@ public final class MemberVersions {
                     new String(
                             requests.send(url, requests.request("GET", "/version")),
                             StandardCharsets.UTF_8);
-            if (!(JsonReader.parse(page) instanceof Map<?, ?> fields)) return Optional.empty();
-            Matcher release = RELEASE.matcher(String.valueOf(fields.get("etcdserver")));
-            return release.matches() ? Optional.of(release.group(1) + ".0") : Optional.empty();
+            return parse(page);
         } catch (IOException | IllegalArgumentException unanswered) {
             return Optional.empty();
         }
+    }
+
+    /**
+     * Returns the cluster version for the release in a response to {@code GET /version}, if any.
+     *
+     * @throws IllegalArgumentException if the response is not JSON
+     */
+    static Optional<String> parse(String page) {
+        if (!(JsonReader.parse(page) instanceof Map<?, ?> fields)) return Optional.empty();
+        Matcher release = RELEASE.matcher(String.valueOf(fields.get("etcdserver")));
+        return release.matches() ? Optional.of(release.group(1) + ".0") : Optional.empty();
     }
 }

@@ -25,6 +25,8 @@ class LeaseMessagesFuzzTest {
             case 1 -> LeaseMessages.ttl(body);
             case 2 -> LeaseMessages.asked(body);
             case 3 -> LeaseMessages.time(body);
+            case 5 ->
+                    assertArrayEquals(body, LeaseMessages.batch(LeaseMessages.batchTtls(body, 2)));
             default -> assertArrayEquals(body, LeaseMessages.batch(LeaseMessages.batchIds(body)));
         }
     }
@@ -35,7 +37,8 @@ class LeaseMessagesFuzzTest {
                 typed(1, LeaseMessages.renewalAnswer(7, 60)),
                 typed(2, LeaseMessages.question(7)),
                 typed(3, LeaseMessages.answer(new LeaseTime(7, 60, 30), List.of(new byte[1]))),
-                typed(4, LeaseMessages.batch(new long[] {7, 8})));
+                typed(4, LeaseMessages.batch(new long[] {7, 8})),
+                typed(5, LeaseMessages.batch(new long[] {60, -1})));
     }
 
     private static byte[] typed(int type, byte[] body) {
