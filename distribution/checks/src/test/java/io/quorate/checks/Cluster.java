@@ -102,6 +102,15 @@ final class Cluster {
      * it prints, as its users do.
      */
     Member add(String name, String... flags) {
+        return add(name, false, flags);
+    }
+
+    /** As {@link #add}, for a learner. */
+    Member addLearner(String name, String... flags) {
+        return add(name, true, flags);
+    }
+
+    private Member add(String name, boolean learner, String... flags) {
         Member joining = create(name, flags);
         Exec.Outcome added =
                 retried(
@@ -109,6 +118,7 @@ final class Cluster {
                         "member",
                         "add",
                         name,
+                        "--learner=" + learner,
                         "--peer-urls=" + joining.peerUrl());
         assertEquals(0, added.exit(), added::err);
         Matcher variable = Pattern.compile("(ETCD_[A-Z_]+)=\"([^\"]*)\"").matcher(added.out());

@@ -3,6 +3,7 @@ package io.quorate.ctl;
 import io.quorate.api.proto.AlarmMember;
 import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.AlarmResponse;
+import io.quorate.api.proto.AlarmType;
 import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.cli.Command;
 import io.quorate.cli.Exit;
@@ -40,6 +41,13 @@ final class AlarmCommands {
         return cluster.read(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance());
     }
 
+    /** Returns the name of the alarm's type or, as Go does, the number of an unknown type. */
+    static String typeName(AlarmMember alarm) {
+        return alarm.getAlarm() == AlarmType.UNRECOGNIZED
+                ? Integer.toString(alarm.getAlarmValue())
+                : alarm.getAlarm().name();
+    }
+
     /** Each alarm that is raised is disarmed by itself; the answers are put together. */
     private static void disarm(Invocation call) {
         noArguments(call);
@@ -51,7 +59,7 @@ final class AlarmCommands {
                         AlarmRequest.newBuilder()
                                 .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
                                 .setMemberID(alarm.getMemberID())
-                                .setAlarm(alarm.getAlarm())
+                                .setAlarmValue(alarm.getAlarmValue())
                                 .build();
                 disarmed.addAllAlarms(
                         cluster.write(MaintenanceGrpc.getAlarmMethod(), request).getAlarmsList());

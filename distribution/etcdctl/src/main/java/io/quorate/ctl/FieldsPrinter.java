@@ -251,7 +251,7 @@ final class FieldsPrinter extends Printer {
         header(answer.getHeader());
         for (AlarmMember alarm : answer.getAlarmsList()) {
             id("MemberID", alarm.getMemberID());
-            raw("AlarmType", alarm.getAlarm().name());
+            raw("AlarmType", AlarmCommands.typeName(alarm));
             empty();
         }
     }

@@ -283,7 +283,7 @@ final class SimplePrinter extends Printer {
                 alarm.getMemberID() == 0
                         ? ""
                         : "memberID:" + Long.toUnsignedString(alarm.getMemberID());
-        String kind = alarm.getAlarmValue() == 0 ? "" : "alarm:" + alarm.getAlarm().name();
+        String kind = alarm.getAlarmValue() == 0 ? "" : "alarm:" + AlarmCommands.typeName(alarm);
         return member + (member.isEmpty() || kind.isEmpty() ? "" : " ") + kind;
     }
 

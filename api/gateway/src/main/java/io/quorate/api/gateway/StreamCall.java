@@ -76,6 +76,8 @@ final class StreamCall<Q, A> extends ServerCall<Q, A> implements JsonCall {
     private boolean requestEnded;
     private boolean halfClosed;
     private boolean closed;
+    // Closed on the handler's behalf. Its other threads cannot know that, and may still respond.
+    private boolean aborted;
     private boolean cancelled;
     private boolean told;
 
@@ -293,9 +295,11 @@ final class StreamCall<Q, A> extends ServerCall<Q, A> implements JsonCall {
     }
 
     private void closeThrown(Status status) {
-        if (!isOver()) {
-            close(status, new Metadata());
+        synchronized (this) {
+            if (isOver()) return;
+            aborted = true;
         }
+        close(status, new Metadata());
     }
 
     private synchronized boolean isOver() {
@@ -339,6 +343,7 @@ final class StreamCall<Q, A> extends ServerCall<Q, A> implements JsonCall {
     public void close(Status status, Metadata trailers) {
         synchronized (this) {
             if (closed) {
+                if (aborted) return;
                 throw new IllegalStateException("the call is closed already");
             }
             closed = true;

@@ -77,6 +77,8 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
     private boolean ready;
     private boolean halfClosed;
     private boolean closed;
+    // Closed on the handler's behalf. Its other threads cannot know that, and may still respond.
+    private boolean aborted;
     private boolean finished;
     private boolean cancelled;
     private boolean told;
@@ -370,6 +372,7 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
             if (closed || cancelled) {
                 return;
             }
+            aborted = true;
         }
         close(status, trailers == null ? new Metadata() : trailers);
     }
@@ -429,6 +432,7 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
         }
         synchronized (this) {
             if (closed) {
+                if (aborted) return;
                 throw new IllegalStateException("the call is closed");
             }
             if (cancelled) {
@@ -451,6 +455,7 @@ final class GrpcServerCall<Q, S> extends ServerCall<Q, S>
     public void close(Status status, Metadata trailers) {
         synchronized (this) {
             if (closed) {
+                if (aborted) return;
                 throw new IllegalStateException("the call is closed already");
             }
             closed = true;

@@ -4,6 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.Metadata;
+import io.grpc.Status;
+
 import org.junit.jupiter.api.Test;
 
 import java.io.ByteArrayOutputStream;
@@ -39,6 +42,21 @@ final class FlowControlTest {
                 .filter(f -> f.type() == Frames.WINDOW_UPDATE && f.stream() == stream)
                 .mapToInt(f -> f.intAt(0))
                 .sum();
+    }
+
+    @Test
+    void handlerMayStillCloseAStreamThatAMalformedMessageEnded() {
+        client.headers(1, TestService.STREAM).send();
+        service.call.request(1);
+        byte[] message = TestClient.message(new byte[1]);
+        message[0] = 1; // Compressed, although the request names no encoding.
+        client.data(1, message, false).send();
+        int frames = client.frames().size();
+        assertTrue(frames > 0);
+
+        service.call.close(Status.CANCELLED, new Metadata());
+
+        assertEquals(List.of(), client.frames());
     }
 
     @Test

@@ -1,6 +1,8 @@
 package io.quorate.api.text;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import org.junit.jupiter.api.Test;
 
@@ -14,6 +16,18 @@ class RedactionTest {
             assertEquals(
                     "bad URL http://a:1,https://***@b:2/x: why",
                     Redaction.urlCredentials("bad URL http://a:1,https://" + user + "@b:2/x: why"));
+        }
+    }
+
+    @Test
+    void parseErrorDoesNotQuoteAPartOfThePassword() {
+        for (String password : List.of("XYZ/a", "XYZ?a", "XYZ#a", "a%XYZ", "X\"YZ/a")) {
+            String url = "http://u:" + password + "@h:1";
+            BadValue error = assertThrows(BadValue.class, () -> MemberUrl.parse(url));
+            String shown =
+                    Redaction.urlCredentials(
+                            "invalid value " + url + " for flag: " + error.getMessage());
+            assertFalse(shown.contains("X") || shown.contains("Y"), shown);
         }
     }
 

@@ -237,6 +237,14 @@ public final class Node implements AutoCloseable {
     }
 
     /**
+     * Checks whether a learner may be promoted, and changes nothing. Fails with NOT_LEADER,
+     * MEMBER_NOT_FOUND, LEARNER_NOT_READY, NOT_ENOUGH_STARTED or STOPPED.
+     */
+    public CompletableFuture<Void> checkPromotion(long learner) {
+        return parts.promotion.check(new Command.MemberPromote(learner));
+    }
+
+    /**
      * Makes another member the leader. Completes when this member sees it lead, or fails with
      * NOT_LEADER, BAD_LEADER_TRANSFEREE, TIMEOUT_LEADER_TRANSFER or STOPPED.
      *

@@ -18,7 +18,9 @@ import io.quorate.engine.state.EtcdException;
 import io.quorate.engine.state.MemberJson;
 
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.LongFunction;
 
 /**
  * What members ask each other on the peer addresses: the members (PE-01), and the promotion of a
@@ -41,6 +43,7 @@ final class MembersPages implements HttpService {
     public void routing(HttpRules rules) {
         rules.any("/members", PlainAnswers.getOnly(this::members));
         rules.any(PROMOTE + "{id}", this::promote);
+        rules.post("/members/promotable/{id}", this::checkPromotion);
     }
 
     private void members(ServerRequest request, ServerResponse response) {
@@ -56,7 +59,6 @@ final class MembersPages implements HttpService {
             return;
         }
         response.header(ClusterId.of(node));
-        String id = request.path().pathParameters().get("id");
         try {
             requireRoot(request);
         } catch (EtcdException | CompletionException refusal) {
@@ -66,9 +68,28 @@ final class MembersPages implements HttpService {
             PlainAnswers.send(request, response, "{\"message\":\"Internal Server Error\"}");
             return;
         }
+        respond(
+                request,
+                response,
+                id -> node.reconfigure(new Command.MemberPromote(id), token(request)));
+    }
+
+    /**
+     * Needs no token, because it changes nothing and reveals no more than the learner's progress.
+     */
+    private void checkPromotion(ServerRequest request, ServerResponse response) {
+        response.header(ClusterId.of(node));
+        respond(request, response, node::checkPromotion);
+    }
+
+    /** Runs an operation on the member that the path names, and responds with the member list. */
+    private void respond(
+            ServerRequest request,
+            ServerResponse response,
+            LongFunction<CompletableFuture<?>> operation) {
+        String id = request.path().pathParameters().get("id");
         try {
-            node.reconfigure(new Command.MemberPromote(Long.parseUnsignedLong(id)), token(request))
-                    .join();
+            operation.apply(Long.parseUnsignedLong(id)).join();
             send(request, response);
         } catch (NumberFormatException e) {
             PlainAnswers.error(

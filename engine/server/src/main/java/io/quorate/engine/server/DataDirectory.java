@@ -60,6 +60,7 @@ final class DataDirectory {
      */
     static DataDirectory inspect(ServerConfig config) {
         Path dataDir = config.dataDir();
+        requireSeparateLog(dataDir, config.logDir());
         Set<String> names = names(dataDir);
         requireComplete(dataDir);
         boolean member = names.contains(MEMBER);
@@ -184,6 +185,22 @@ final class DataDirectory {
                         + " --data-dir NEW\"");
     }
 
+    /**
+     * Rejects a WAL directory whose files the next start would take for something else.
+     *
+     * @throws ConfigException if it has a name that is reserved in the data directory
+     */
+    static void requireSeparateLog(Path dataDir, Path logDir) {
+        Path data = dataDir.toAbsolutePath().normalize();
+        Path log = logDir.toAbsolutePath().normalize();
+        if (Stream.of("member/state", "member/snap", PROXY, StagedDataDirectory.STAGING)
+                .anyMatch(reserved -> log.startsWith(data.resolve(reserved)))) {
+            throw new ConfigException(
+                    "the WAL directory %s overlaps the data in %s; name a separate one"
+                            .formatted(logDir, dataDir));
+        }
+    }
+
     private static void requireComplete(Path dataDir) {
         if (!StagedDataDirectory.isIncomplete(dataDir)) return;
         throw new ConfigException(
@@ -195,10 +212,11 @@ final class DataDirectory {
                         + " to start without its data");
     }
 
-    /** Whether a member directory has the folders of etcd's own. */
+    /** Returns whether etcd wrote a member directory. {@code --wal-dir} may put our log in wal. */
     private static boolean isOfEtcd(Path memberDir) {
         Set<String> names = names(memberDir);
-        return names.contains("snap") || names.contains("wal");
+        return names.contains("snap")
+                || !names.contains("state") && !contents(memberDir.resolve("wal")).isEmpty();
     }
 
     /** Returns the names in a directory, without the {@code lost+found} of a mount point. */

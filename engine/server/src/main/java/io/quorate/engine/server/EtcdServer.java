@@ -42,6 +42,8 @@ public final class EtcdServer implements AutoCloseable {
     private final MetricRegistry metrics;
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
     private final CompletableFuture<Void> terminated = new CompletableFuture<>();
+    // The replica runs, and can learn of its removal, before start() has bound the listeners.
+    private final CompletableFuture<Void> listening = new CompletableFuture<>();
     private final AtomicBoolean closing = new AtomicBoolean();
     private final Stores stores;
     private final Node node;
@@ -232,6 +234,7 @@ public final class EtcdServer implements AutoCloseable {
             throw e;
         }
         server.node.ready().whenComplete(server::joined);
+        server.listening.complete(null);
         return server;
     }
 
@@ -322,7 +325,8 @@ public final class EtcdServer implements AutoCloseable {
         /** Nothing is wrong with the process of a removed member, so it ends in order (EX-03). */
         @Override
         public void removed() {
-            Thread.ofPlatform().name("stop-removed-member").start(EtcdServer.this::close);
+            listening.thenRun(() ->
+                    Thread.ofPlatform().name("stop-removed-member").start(EtcdServer.this::close));
         }
     }
 

@@ -89,6 +89,7 @@ final class StagedDataDirectory implements AutoCloseable {
                     "the WAL directory %s is or contains the data directory; name a separate one"
                             .formatted(target.logDir));
         }
+        walDir.ifPresent(log -> DataDirectory.requireSeparateLog(dataDir, log));
         requireUnoccupied(dataDir, walDir);
         DurableFiles.createDirectories(target.staging, DataDirectory.OWNER_ONLY);
         try {

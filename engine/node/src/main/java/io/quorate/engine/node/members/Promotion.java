@@ -82,11 +82,17 @@ public final class Promotion {
     /** As {@link io.quorate.engine.node.Node#reconfigure(Command, String)}. */
     public CompletableFuture<Result> promote(Command.MemberPromote change, String token) {
         if (replica.leader() != memberId) {
+            if (token.isEmpty() && state.auth().enabled()) {
+                // The leader cannot verify a caller that has authenticated by certificate. This
+                // member has, so it proposes the change itself, as it does for MemberAdd.
+                return askLeader("/members/promotable/", change.id(), token)
+                        .thenCompose(checked -> replica.propose(change));
+            }
             // The caller is to find the change here too.
-            return askLeader(change.id(), token)
+            return askLeader("/members/promote/", change.id(), token)
                     .thenCompose(done -> replica.caughtUp().thenApply(point -> done));
         }
-        return members.check(change, replica::raft)
+        return check(change)
                 .thenCompose(checked -> replica.propose(change))
                 .whenComplete((done, thrown) -> {
                     if (thrown != null) {
@@ -98,14 +104,22 @@ public final class Promotion {
                 });
     }
 
-    private CompletableFuture<Result> askLeader(long learner, String token) {
+    /** As {@link io.quorate.engine.node.Node#checkPromotion}. */
+    public CompletableFuture<Void> check(Command.MemberPromote change) {
+        return members.check(change, replica::raft);
+    }
+
+    private CompletableFuture<Result> askLeader(String path, long learner, String token) {
         Optional<Member> asked = members.member(replica.leader());
         CompletableFuture<Result> outcome = new CompletableFuture<>();
         Thread.ofVirtual()
                 .name("ask-leader")
                 .start(() -> {
                     try {
-                        ask(asked.orElseThrow(EtcdError.NO_LEADER::exception), learner, token);
+                        ask(
+                                asked.orElseThrow(EtcdError.NO_LEADER::exception),
+                                path + Long.toUnsignedString(learner),
+                                token);
                         outcome.complete(new Result.Done(state.revision()));
                     } catch (EtcdException refusal) {
                         outcome.completeExceptionally(refusal);
@@ -131,18 +145,17 @@ public final class Promotion {
      * @throws EtcdException what the leader refused it with
      * @throws IOException when it is not known whether the leader did it
      */
-    private void ask(Member leader, long learner, String token) throws IOException {
-        String page = "/members/promote/" + Long.toUnsignedString(learner);
-        Request request = requests.request("POST", page);
+    private void ask(Member leader, String path, String token) throws IOException {
+        Request request = requests.request("POST", path);
         try {
             requests.send(
                     leader, token.isEmpty() ? request : request.withHeader("Authorization", token));
         } catch (PeerRequests.Refused e) {
             EtcdError error = REFUSALS.get(e.text());
-            if (error == null) {
-                throw e;
-            }
-            throw error.exception();
+            if (error != null) throw error.exception();
+            // etcd has no /members/promotable.
+            if (e.status() == 404) throw EtcdError.NOT_LEADER.exception();
+            throw e;
         }
     }
 }
