@@ -62,6 +62,8 @@
     <module>discovery/service</module>
     <module>distribution/launcher</module>
     <module>distribution/cli</module>
+    <!-- For tests only, but Maven resolves test dependencies in the quick build too. -->
+    <module>distribution/fuzz</module>
     <module>distribution/plugins</module>
     <module>distribution/artifacts</module>
     <module>distribution/gateway</module>
@@ -918,7 +920,6 @@
         <module>transports/hazelcast</module>
         <module>engine/checker</module>
         <module>engine/simulator</module>
-        <module>distribution/fuzz</module>
         <module>distribution/embedded</module>
         <module>distribution/embedded-junit</module>
         <module>distribution/benchmarks</module>
