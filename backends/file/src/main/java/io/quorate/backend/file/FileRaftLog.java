@@ -49,6 +49,7 @@ final class FileRaftLog implements RaftLog {
     private final Completions completions = new Completions();
 
     // Used by the writer thread, and by the opener before it starts.
+    private final WalWatermark watermark;
     private WalSegment current; // null before the first unit of a new log
     private WalHead head; // null in a directory of format 1 that has none yet
     private boolean mustRoll; // a segment may exist that names the present end of the current one
@@ -86,6 +87,7 @@ final class FileRaftLog implements RaftLog {
         this.directory = env.directory();
         this.directoryLock = directoryLock;
         this.cacheBytesMax = settings.cacheBytes();
+        this.watermark = new WalWatermark(env.io(), directory);
         index = found.index();
         identity = found.identity();
         hardState = found.hardState();
@@ -460,6 +462,7 @@ final class FileRaftLog implements RaftLog {
     private void closeFiles() throws IOException {
         supply.close();
         for (WalSegment segment : segments) segment.close();
+        watermark.close();
     }
 
     /** Waits for a thread to end without regard to interrupts, which stay set. */
@@ -662,6 +665,7 @@ final class FileRaftLog implements RaftLog {
         force(segment);
         env.observe(StorageEnv.Timing.LOG_WRITE, middle - begin);
         env.observe(StorageEnv.Timing.LOG_FSYNC, System.nanoTime() - middle);
+        watermark.advance(segment.id, taken.end());
     }
 
     private static void force(WalSegment segment) {

@@ -27,6 +27,7 @@ import java.util.Map;
  *   <li>The tip is whole up to its longest valid run, cut to whole units. A whole record of a later
  *       group behind that is {@link StorageException.Corruption} (see {@link WalFormat}); else the
  *       rest is a torn tail of writes that nobody was told about.
+ *   <li>The tip must be whole at least up to the {@link WalWatermark}.
  * </ol>
  */
 final class WalRecovery {
@@ -200,10 +201,14 @@ final class WalRecovery {
         }
     }
 
-    private void replayTip(WalSegment segment, boolean first) {
+    private void replayTip(WalSegment segment, boolean first) throws IOException {
         int runEnd = replay(segment, first);
         remnants = runEnd > end;
         requireNoLaterGroup(segment, runEnd);
+        long synced = WalWatermark.read(io, directory, segment.id);
+        if (end < synced) {
+            throw corrupt(segment, runEnd, "is damaged: it was synced up to " + synced, null);
+        }
     }
 
     /** A segment outside the chain must not hold what was written after the chain's end. */

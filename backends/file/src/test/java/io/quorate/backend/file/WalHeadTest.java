@@ -65,6 +65,23 @@ class WalHeadTest {
         assertTrue(message.contains("the newest segment of the Raft log, is missing"), message);
     }
 
+    /** An interrupted copy into a preallocated file leaves this. */
+    @Test
+    void syncedRecordsOverwrittenWithZerosAreCorruption() throws IOException {
+        try (RaftLog log = open(disk)) {
+            for (int i = 0; i < 5; i++) append(log, 10);
+        }
+        long synced = WalWatermark.read(disk, DIRECTORY, 1);
+        assertTrue(synced > WalFormat.SEGMENT_RECORD_BYTES);
+        Path segment = DIRECTORY.resolve(WalSegment.fileName(1));
+        for (long from = synced - 48; from >= 0; from -= 8) {
+            try (FileIo.Channel file = disk.open(segment, FileIo.Mode.READ_WRITE)) {
+                file.write(ByteBuffer.allocate((int) (synced - from)), from);
+            }
+            assertThrows(StorageException.Corruption.class, () -> open(disk), "from " + from);
+        }
+    }
+
     /** On a copy-on-write file system, a write to a preallocated segment can fail partway. */
     @Test
     void appendAfterAFailedSegmentSwitchSurvivesARestart() {
