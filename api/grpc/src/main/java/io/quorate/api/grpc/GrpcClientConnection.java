@@ -367,10 +367,7 @@ public final class GrpcClientConnection extends Channel {
             }
             return;
         }
-        for (int at = offset; at < offset + length; at += 6) {
-            setting((p[at] & 255) << 8 | p[at + 1] & 255, Frames.getInt(p, at + 2));
-        }
-        outbound.control(Frames.settingsAck());
+        outbound.applySettings(p, offset, length, this::setting);
         if (!settingsSeen) {
             settingsSeen = true;
             events.established();

@@ -596,10 +596,7 @@ public final class GrpcServerConnection {
         if (ack) {
             return;
         }
-        for (int at = offset; at < offset + length; at += 6) {
-            setting((p[at] & 255) << 8 | p[at + 1] & 255, Frames.getInt(p, at + 2));
-        }
-        outbound.control(Frames.settingsAck());
+        outbound.applySettings(p, offset, length, this::setting);
     }
 
     private void setting(int id, int value) throws ConnectionException {

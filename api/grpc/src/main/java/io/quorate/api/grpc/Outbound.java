@@ -210,7 +210,6 @@ final class Outbound {
         lock.lock();
         try {
             maxStreams = streams;
-            openWaiting();
         } finally {
             lock.unlock();
         }
@@ -533,7 +532,34 @@ final class Outbound {
                 }
                 enqueue(stream);
             }
-            pump();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Receives the parameters of a SETTINGS frame. */
+    @FunctionalInterface
+    interface SettingHandler {
+        void apply(int id, int value) throws ConnectionException;
+    }
+
+    /**
+     * Applies a SETTINGS frame and queues its acknowledgment atomically (RFC 9113 §6.5.3). Frames
+     * before the acknowledgment obey the old values, and frames after it the new ones.
+     *
+     * @param handler invoked under the lock for each parameter, in order
+     */
+    void applySettings(byte[] payload, int offset, int length, SettingHandler handler)
+            throws ConnectionException {
+        lock.lock();
+        try {
+            for (int i = offset; i < offset + length; i += 6) {
+                handler.apply(
+                        (payload[i] & 255) << 8 | payload[i + 1] & 255,
+                        Frames.getInt(payload, i + 2));
+            }
+            control(Frames.settingsAck());
+            openWaiting();
         } finally {
             lock.unlock();
         }

@@ -269,6 +269,23 @@ final class GrpcServerConnectionTest {
     }
 
     @Test
+    void settingsAreAcknowledgedBeforeDataUsesTheLargerWindow() {
+        TestClient client = new TestClient(SETTINGS, HttpCalls.NONE, service.definition());
+        client.bytes(Frames.preface())
+                .bytes(Frames.settings(Frames.SETTING_INITIAL_WINDOW_SIZE, 0))
+                .headers(1, TestService.ECHO)
+                .data(1, TestClient.message(new byte[20]), true)
+                .send();
+        assertTrue(client.frames().stream().noneMatch(f -> f.type() == Frames.DATA));
+
+        client.bytes(Frames.settings(Frames.SETTING_INITIAL_WINDOW_SIZE, 1)).send();
+
+        assertEquals(
+                List.of(Frames.SETTINGS, Frames.DATA),
+                client.frames().stream().map(TestClient.Frame::type).toList());
+    }
+
+    @Test
     void connectionWindowIsSharedInTurns() {
         TestClient client = new TestClient(SETTINGS, HttpCalls.NONE, service.definition());
         client.bytes(Frames.preface())
