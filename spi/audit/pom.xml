@@ -18,10 +18,6 @@
       <artifactId>quorate-spi-plugin</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-text</artifactId>
-    </dependency>
-    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>

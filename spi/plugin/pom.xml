@@ -14,10 +14,6 @@
 
   <dependencies>
     <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-text</artifactId>
-    </dependency>
-    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>

@@ -1,7 +1,6 @@
 /** The audit SPI: who is told which calls clients make. */
 module io.quorate.spi.audit {
     requires transitive io.quorate.spi.plugin;
-    requires io.quorate.api.text;
 
     exports io.quorate.spi.audit;
 }

@@ -1,6 +1,4 @@
 /** What every Quorate plugin shares. */
 module io.quorate.spi.plugin {
-    requires io.quorate.api.text;
-
     exports io.quorate.spi.plugin;
 }

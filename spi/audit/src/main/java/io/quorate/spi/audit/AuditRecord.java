@@ -1,10 +1,11 @@
 package io.quorate.spi.audit;
 
-import io.quorate.api.text.JsonWriter;
 import io.quorate.spi.plugin.Stable;
 
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.StringJoiner;
 
 /**
  * A call that a client has made. There is never a value, a password or a token in it.
@@ -57,30 +58,42 @@ public record AuditRecord(
      * The line that the audit log has for it, without its end. Fields that are empty are absent.
      */
     public String toJson() {
-        JsonWriter json = JsonWriter.plain().beginObject();
-        json.name("time").value(time.toString());
+        StringJoiner json = new StringJoiner(",", "{", "}");
+        text(json, "time", time.toString());
         text(json, "user", user);
         text(json, "certificate", certificate);
         text(json, "remote", remote);
         text(json, "method", method);
         if (!targets.isEmpty()) {
-            json.name("targets").beginArray();
+            StringJoiner array = new StringJoiner(",", "\"targets\":[", "]");
             for (Target target : targets) {
-                json.beginObject();
-                json.name(target.kind).value(target.name);
-                text(json, "range_end", target.rangeEnd);
-                json.endObject();
+                StringJoiner object = new StringJoiner(",", "{", "}");
+                object.add(quote(target.kind) + ":" + quote(target.name));
+                text(object, "range_end", target.rangeEnd);
+                array.add(object.toString());
             }
-            json.endArray();
+            json.add(array.toString());
         }
-        if (furtherTargets > 0) json.name("further_targets").value(furtherTargets);
-        if (revision != 0) json.name("revision").value(revision);
+        if (furtherTargets > 0) json.add("\"further_targets\":" + furtherTargets);
+        if (revision != 0) json.add("\"revision\":" + revision);
         text(json, "code", code);
         text(json, "error", error);
-        return json.endObject().toString();
+        return json.toString();
     }
 
-    private static void text(JsonWriter json, String name, String value) {
-        if (!value.isEmpty()) json.name(name).value(value);
+    private static void text(StringJoiner json, String name, String value) {
+        if (!value.isEmpty()) json.add("\"" + name + "\":" + quote(value));
+    }
+
+    /** Returns a JSON string (RFC 8259, section 7). The SPIs depend on no JSON library. */
+    private static String quote(String value) {
+        StringBuilder quoted = new StringBuilder(value.length() + 2).append('"');
+        for (char c : value.toCharArray()) {
+            int escape = "\"\\\b\f\n\r\t".indexOf(c);
+            if (escape >= 0) quoted.append('\\').append("\"\\bfnrt".charAt(escape));
+            else if (c < ' ') quoted.append("\\u").append(HexFormat.of().toHexDigits(c));
+            else quoted.append(c);
+        }
+        return quoted.append('"').toString();
     }
 }

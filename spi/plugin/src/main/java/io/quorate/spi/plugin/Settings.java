@@ -1,7 +1,5 @@
 package io.quorate.spi.plugin;
 
-import io.quorate.api.text.Nearest;
-
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -180,7 +178,7 @@ public final class Settings {
         String separator = "";
         for (String key : unknown) {
             message.append(separator).append('"').append(key).append('"');
-            Nearest.find(key, known.keySet())
+            KeySuggestions.closest(key, known.keySet())
                     .ifPresent(near ->
                             message.append(" (did you mean \"").append(near).append("\"?)"));
             separator = ", ";
