@@ -89,6 +89,7 @@
     <uplot.version>1.6.30</uplot.version>
     <selenium.version>4.53.0</selenium.version>
     <httpcore.version>5.4.4</httpcore.version>
+    <jackson.version>3.3.0</jackson.version>
     <snakeyaml.version>3.2</snakeyaml.version>
     <spring.security.version>7.1.1</spring.security.version>
     <hazelcast.version>5.7.0</hazelcast.version>
@@ -292,6 +293,11 @@
         <groupId>org.apache.httpcomponents.core5</groupId>
         <artifactId>httpcore5</artifactId>
         <version>${httpcore.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>tools.jackson.core</groupId>
+        <artifactId>jackson-core</artifactId>
+        <version>${jackson.version}</version>
       </dependency>
       <dependency>
         <groupId>org.snakeyaml</groupId>

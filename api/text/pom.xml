@@ -14,6 +14,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>tools.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-distribution-fuzz</artifactId>
       <scope>test</scope>

@@ -1,11 +1,16 @@
 package io.quorate.api.text;
 
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
+
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 
 /**
  * Reads a JSON text (RFC 8259) from its start to its end, a name or value at a time. Its caller
@@ -34,15 +39,28 @@ public final class JsonReader {
      */
     private static final int NESTING_MAX = 4096;
 
-    private static final Pattern WORD =
-            Pattern.compile("true|false|null|-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][-+]?[0-9]+)?");
+    /**
+     * Callers bound the input size, and v2 keys appear as property names, so lengths are not
+     * limited and names are not cached. The parser runs one token ahead of {@link #begin}.
+     */
+    private static final JsonFactory FACTORY =
+            JsonFactory.builder()
+                    .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
+                    .streamReadConstraints(
+                            StreamReadConstraints.builder()
+                                    .maxNestingDepth(NESTING_MAX + 2)
+                                    .maxNameLength(Integer.MAX_VALUE)
+                                    .maxStringLength(Integer.MAX_VALUE)
+                                    .build())
+                    .build();
 
-    private final String text;
-    private int at;
-    private int nesting;
+    private final JsonParser parser;
+
+    /** Whether the parser's current token has not been consumed yet. */
+    private boolean peeked;
 
     public JsonReader(String text) {
-        this.text = text;
+        this.parser = FACTORY.createParser(ObjectReadContext.empty(), text);
     }
 
     /**
@@ -99,77 +117,46 @@ public final class JsonReader {
     /** What comes next, which is a value. */
     public Kind kind() {
         return switch (peek()) {
-            case '{' -> Kind.OBJECT;
-            case '[' -> Kind.ARRAY;
-            case '"' -> Kind.TEXT;
+            case START_OBJECT -> Kind.OBJECT;
+            case START_ARRAY -> Kind.ARRAY;
+            case VALUE_STRING -> Kind.TEXT;
             default -> Kind.WORD;
         };
     }
 
     /** Goes into an object; whether it has a field. */
     public boolean beginObject() {
-        return begin('{', '}');
+        return begin(JsonToken.START_OBJECT, JsonToken.END_OBJECT);
     }
 
     /** After the value of a field: whether there is another one. */
     public boolean moreFields() {
-        return more('}');
+        return more(JsonToken.END_OBJECT);
     }
 
     /** The name of a field. */
     public String name() {
-        String name = text();
-        expect(':');
-        return name;
+        return consume(peek() == JsonToken.PROPERTY_NAME, "a property name");
     }
 
     /** Goes into an array; whether it has an element. */
     public boolean beginArray() {
-        return begin('[', ']');
+        return begin(JsonToken.START_ARRAY, JsonToken.END_ARRAY);
     }
 
     /** After an element: whether there is another one. */
     public boolean moreElements() {
-        return more(']');
+        return more(JsonToken.END_ARRAY);
     }
 
     /** A text, without its quotes and escapes. */
     public String text() {
-        expect('"');
-        StringBuilder read = new StringBuilder();
-        for (char c = take(); c != '"'; c = take()) {
-            read.append(c == '\\' ? escaped() : c);
-        }
-        return read.toString();
-    }
-
-    private char escaped() {
-        char c = take();
-        return switch (c) {
-            case 'b' -> '\b';
-            case 'f' -> '\f';
-            case 'n' -> '\n';
-            case 'r' -> '\r';
-            case 't' -> '\t';
-            case 'u' -> {
-                int from = at;
-                at += 4;
-                if (at > text.length()) throw unlike("four digits");
-                yield (char) HexFormat.fromHexDigits(text, from, at);
-            }
-            case '"', '\\', '/' -> c;
-            default -> throw unlike("an escape");
-        };
+        return consume(peek() == JsonToken.VALUE_STRING, "a string");
     }
 
     /** A number, true, false or null, as it stands there. */
     public String word() {
-        peek();
-        int start = at;
-        while (at < text.length() && ",]}\"[{: \t\r\n".indexOf(text.charAt(at)) < 0) at++;
-        String word = text.substring(start, at);
-        if (!WORD.matcher(word).matches()) throw unlike("a value");
-        return word;
+        return consume(kind() == Kind.WORD && peek().isScalarValue(), "a number, boolean or null");
     }
 
     /** Passes over a value. */
@@ -196,47 +183,57 @@ public final class JsonReader {
 
     /** Nothing may come any more. */
     public void end() {
-        if (!text.substring(at).isBlank()) throw unlike("the end");
+        if (peeked || nextToken() != null) throw unlike("the end");
+        parser.close();
     }
 
-    private boolean begin(char start, char end) {
-        expect(start);
-        if (accept(end)) return false;
-        if (++nesting > NESTING_MAX) throw unlike("less depth");
-        return true;
+    private boolean begin(JsonToken start, JsonToken end) {
+        consume(peek() == start, "'" + start.asString() + "'");
+        int nesting = parser.streamReadContext().getNestingDepth();
+        boolean more = more(end);
+        if (more && nesting > NESTING_MAX) throw unlike("less depth");
+        return more;
     }
 
-    private boolean more(char end) {
-        if (accept(end)) {
-            nesting--;
-            return false;
+    private boolean more(JsonToken end) {
+        peeked = peek() != end;
+        return peeked;
+    }
+
+    private JsonToken peek() {
+        if (!peeked && nextToken() == null) throw unlike("more");
+        peeked = true;
+        return parser.currentToken();
+    }
+
+    private JsonToken nextToken() {
+        try {
+            return parser.nextToken();
+        } catch (JacksonException e) {
+            throw syntaxError(e);
         }
-        expect(',');
-        return true;
     }
 
-    private char take() {
-        if (at == text.length()) throw unlike("more");
-        return text.charAt(at++);
+    /** Consumes the peeked token and returns its text. Jackson decodes strings only now. */
+    private String consume(boolean matches, String expected) {
+        if (!matches) throw unlike(expected);
+        peeked = false;
+        try {
+            return parser.getString();
+        } catch (JacksonException e) {
+            throw syntaxError(e);
+        }
     }
 
-    private char peek() {
-        while (at < text.length() && Character.isWhitespace(text.charAt(at))) at++;
-        if (at == text.length()) throw unlike("more");
-        return text.charAt(at);
-    }
-
-    private boolean accept(char wanted) {
-        if (peek() != wanted) return false;
-        at++;
-        return true;
-    }
-
-    private void expect(char wanted) {
-        if (!accept(wanted)) throw unlike("'" + wanted + "'");
+    private IllegalArgumentException syntaxError(JacksonException e) {
+        return new IllegalArgumentException("not JSON: " + e.getOriginalMessage() + position(), e);
     }
 
     private IllegalArgumentException unlike(String wanted) {
-        return new IllegalArgumentException("not JSON: " + wanted + " expected at character " + at);
+        return new IllegalArgumentException("not JSON: " + wanted + " expected" + position());
+    }
+
+    private String position() {
+        return " at character " + parser.currentLocation().getCharOffset();
     }
 }

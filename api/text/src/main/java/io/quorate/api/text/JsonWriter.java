@@ -1,44 +1,74 @@
 package io.quorate.api.text;
 
-import java.util.Base64;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.PrettyPrinter;
+import tools.jackson.core.SerializableString;
+import tools.jackson.core.StreamWriteConstraints;
+import tools.jackson.core.TokenStreamContext;
+import tools.jackson.core.io.CharacterEscapes;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.core.util.DefaultPrettyPrinter;
+import tools.jackson.core.util.JsonpCharacterEscapes;
+import tools.jackson.core.util.Separators;
+
+import java.io.StringWriter;
 
 /**
  * Writes JSON text. Its caller sees to names and values coming in turn; commas are its business.
  * Not thread-safe.
  */
 public final class JsonWriter {
-    private static final String HEX = "0123456789abcdef";
+    /** Nesting is not limited, because clients choose the depth of the v2 tree. */
+    private static final JsonFactory PLAIN =
+            JsonFactory.builder()
+                    .disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE)
+                    .disable(JsonWriteFeature.ESCAPE_FORWARD_SLASHES)
+                    .streamWriteConstraints(
+                            StreamWriteConstraints.builder()
+                                    .maxNestingDepth(Integer.MAX_VALUE)
+                                    .build())
+                    .build();
 
-    /** By character: whether no kind of writer escapes it. */
-    private static final boolean[] PLAIN = new boolean[256];
+    private static final JsonFactory GO = PLAIN.rebuild().characterEscapes(new GoEscapes()).build();
 
-    static {
-        for (char c = ' '; c < PLAIN.length; c++) PLAIN[c] = "\"\\<>&".indexOf(c) < 0;
-    }
+    private static final ObjectWriteContext SPACED =
+            new ObjectWriteContext.Base() {
+                @Override
+                public PrettyPrinter getPrettyPrinter() {
+                    return new DefaultPrettyPrinter(
+                                    Separators.createDefaultInstance()
+                                            .withObjectNameValueSpacing(Separators.Spacing.AFTER)
+                                            .withObjectEntrySpacing(Separators.Spacing.AFTER)
+                                            .withArrayElementSpacing(Separators.Spacing.AFTER)
+                                            .withObjectEmptySeparator("")
+                                            .withArrayEmptySeparator(""))
+                            .withObjectIndenter(null)
+                            .withArrayIndenter(null);
+                }
+            };
 
-    private final StringBuilder out = new StringBuilder(256);
-    private final boolean html;
-    private final String space;
-    private boolean comma;
+    private final StringWriter out = new StringWriter(256);
+    private final JsonGenerator generator;
 
-    private JsonWriter(boolean html, String space) {
-        this.html = html;
-        this.space = space;
+    private JsonWriter(JsonFactory factory, ObjectWriteContext context) {
+        this.generator = factory.createGenerator(context, out);
     }
 
     /** Escapes what Go's encoding/json escapes: also {@code < > &} and U+2028, U+2029. */
     public static JsonWriter likeGo() {
-        return new JsonWriter(true, "");
+        return new JsonWriter(GO, ObjectWriteContext.empty());
     }
 
     /** Escapes what JSON demands. */
     public static JsonWriter plain() {
-        return new JsonWriter(false, "");
+        return new JsonWriter(PLAIN, ObjectWriteContext.empty());
     }
 
     /** The same for people: with a space behind each comma and colon. */
     public static JsonWriter spaced() {
-        return new JsonWriter(false, " ");
+        return new JsonWriter(PLAIN, SPACED);
     }
 
     /** One text in quotes, with the escapes of {@link #likeGo}. */
@@ -47,153 +77,102 @@ public final class JsonWriter {
     }
 
     public JsonWriter beginObject() {
-        return begin('{');
-    }
-
-    public JsonWriter endObject() {
-        return end('}');
-    }
-
-    public JsonWriter beginArray() {
-        return begin('[');
-    }
-
-    public JsonWriter endArray() {
-        return end(']');
-    }
-
-    private JsonWriter begin(char bracket) {
-        separate();
-        out.append(bracket);
-        comma = false;
+        generator.writeStartObject();
         return this;
     }
 
-    private JsonWriter end(char bracket) {
-        out.append(bracket);
-        comma = true;
+    public JsonWriter endObject() {
+        generator.writeEndObject();
+        return this;
+    }
+
+    public JsonWriter beginArray() {
+        generator.writeStartArray();
+        return this;
+    }
+
+    public JsonWriter endArray() {
+        generator.writeEndArray();
         return this;
     }
 
     /** The name of the next value. */
     public JsonWriter name(String name) {
-        separate();
-        append(name);
-        out.append(':').append(space);
-        comma = false;
+        generator.writeName(name);
         return this;
     }
 
     public JsonWriter value(String text) {
-        separate();
-        append(text);
+        generator.writeString(text);
         return this;
     }
 
     public JsonWriter value(long number) {
-        separate();
-        out.append(number);
+        generator.writeNumber(number);
         return this;
     }
 
     /** The number as an unsigned one. */
     public JsonWriter unsigned(long number) {
-        separate();
-        out.append(Long.toUnsignedString(number));
+        generator.writeNumber(Long.toUnsignedString(number));
         return this;
     }
 
     /** As JSON has it: a number that is none, such as infinity, becomes a text. */
     public JsonWriter value(double number) {
-        if (!Double.isFinite(number)) return value(String.valueOf(number));
-        separate();
-        out.append(number);
+        generator.writeNumber(number);
         return this;
     }
 
     public JsonWriter value(boolean truth) {
-        separate();
-        out.append(truth);
+        generator.writeBoolean(truth);
         return this;
     }
 
     /** Standard base64 with padding, in quotes. */
     public JsonWriter value(byte[] bytes) {
-        separate();
-        out.append('"').append(Base64.getEncoder().encodeToString(bytes)).append('"');
+        generator.writeBinary(bytes);
         return this;
     }
 
     public JsonWriter nullValue() {
-        separate();
-        out.append("null");
+        generator.writeNull();
         return this;
     }
 
-    private void separate() {
-        if (comma) {
-            out.append(',').append(space);
-        }
-        comma = true;
-    }
-
-    private void append(String text) {
-        out.append('"');
-        if (isPlain(text)) {
-            out.append(text);
-        } else {
-            escape(text);
-        }
-        out.append('"');
-    }
-
-    /** Whether a text can surely be copied as a whole. */
-    private static boolean isPlain(String text) {
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if (c >= PLAIN.length || !PLAIN[c]) return false;
-        }
-        return true;
-    }
-
-    private void escape(String text) {
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            switch (c) {
-                case '"', '\\' -> out.append('\\').append(c);
-                case '\n' -> out.append("\\n");
-                case '\r' -> out.append("\\r");
-                case '\t' -> out.append("\\t");
-                case '\b' -> out.append("\\b");
-                case '\f' -> out.append("\\f");
-                case '<', '>', '&', '\u2028', '\u2029' -> {
-                    if (html) {
-                        unicode(c);
-                    } else {
-                        out.append(c);
-                    }
-                }
-                default -> {
-                    if (c < ' ') {
-                        unicode(c);
-                    } else {
-                        out.append(c);
-                    }
-                }
-            }
-        }
-    }
-
-    private void unicode(char c) {
-        out.append("\\u");
-        for (int shift = 12; shift >= 0; shift -= 4) {
-            out.append(HEX.charAt(c >> shift & 15));
-        }
-    }
-
-    /** What was written so far. */
+    /** Returns the output so far. After a complete value, nothing more can be written. */
     @Override
     public String toString() {
+        if (!generator.isClosed()) {
+            generator.flush();
+            TokenStreamContext context = generator.streamWriteContext();
+            // Closing returns the generator's buffer to Jackson's pool.
+            if (context.inRoot() && context.getEntryCount() > 0) generator.close();
+        }
         return out.toString();
+    }
+
+    /** The additional escapes of Go's {@code encoding/json}. */
+    private static final class GoEscapes extends CharacterEscapes {
+        private static final long serialVersionUID = 1;
+
+        private final int[] ascii = standardAsciiEscapesForJSON();
+
+        GoEscapes() {
+            ascii['/'] = ESCAPE_NONE;
+            ascii['<'] = ESCAPE_STANDARD;
+            ascii['>'] = ESCAPE_STANDARD;
+            ascii['&'] = ESCAPE_STANDARD;
+        }
+
+        @Override
+        public int[] getEscapeCodesForAscii() {
+            return ascii;
+        }
+
+        @Override
+        public SerializableString getEscapeSequence(int c) {
+            return JsonpCharacterEscapes.instance().getEscapeSequence(c);
+        }
     }
 }

@@ -24,6 +24,25 @@ final class JsonWriterTest {
     }
 
     @Test
+    void hexEscapesAreLowerCaseAndSlashesAreNotEscaped() {
+        assertEquals("\"/\\u001f\\b\\f\u007f\"", JsonWriter.quote("/\u001f\b\f\u007f"));
+        assertEquals("\"/\\u001f\"", JsonWriter.plain().value("/\u001f").toString());
+    }
+
+    @Test
+    void deepNestingAndLongNamesRoundTrip() {
+        String name = "k".repeat(100_000);
+        JsonWriter json = JsonWriter.likeGo().beginObject().name(name);
+        for (int depth = 0; depth < 4000; depth++) json.beginArray();
+        for (int depth = 0; depth < 4000; depth++) json.endArray();
+        String text = json.endObject().toString();
+        assertEquals("{\"" + name + "\":" + "[".repeat(4000) + "]".repeat(4000) + "}", text);
+        JsonReader reader = new JsonReader(text);
+        reader.beginObject();
+        assertEquals(name, reader.name());
+    }
+
+    @Test
     void escapesAreGosOrAsFewAsCanBe() {
         String text = "\"\\ \n\u0001 <&> \u2028";
         assertEquals(
