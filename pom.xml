@@ -90,6 +90,7 @@
     <selenium.version>4.53.0</selenium.version>
     <httpcore.version>5.4.4</httpcore.version>
     <jackson.version>3.3.0</jackson.version>
+    <nimbus.version>10.10</nimbus.version>
     <snakeyaml.version>3.2</snakeyaml.version>
     <spring.security.version>7.1.1</spring.security.version>
     <hazelcast.version>5.7.0</hazelcast.version>
@@ -298,6 +299,11 @@
         <groupId>tools.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
         <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus.version}</version>
       </dependency>
       <dependency>
         <groupId>org.snakeyaml</groupId>

@@ -30,6 +30,10 @@
       <artifactId>spring-security-crypto</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.nimbusds</groupId>
+      <artifactId>nimbus-jose-jwt</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-backends-memory</artifactId>
       <scope>test</scope>

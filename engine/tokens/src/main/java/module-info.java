@@ -4,6 +4,7 @@ module io.quorate.engine.tokens {
     requires io.quorate.api.text;
     requires io.quorate.api.tls;
     requires spring.security.crypto;
+    requires com.nimbusds.jose.jwt;
 
     exports io.quorate.engine.tokens;
 }

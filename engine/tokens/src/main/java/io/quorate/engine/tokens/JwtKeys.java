@@ -1,24 +1,39 @@
 package io.quorate.engine.tokens;
 
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JOSEObjectType;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.JWSObject;
+import com.nimbusds.jose.JWSSigner;
+import com.nimbusds.jose.JWSVerifier;
+import com.nimbusds.jose.Payload;
+import com.nimbusds.jose.crypto.ECDSASigner;
+import com.nimbusds.jose.crypto.ECDSAVerifier;
+import com.nimbusds.jose.crypto.MACSigner;
+import com.nimbusds.jose.crypto.MACVerifier;
+import com.nimbusds.jose.crypto.RSASSASigner;
+import com.nimbusds.jose.crypto.RSASSAVerifier;
+import com.nimbusds.jose.crypto.opts.AllowWeakRSAKey;
+import com.nimbusds.jose.util.Base64URL;
+
 import io.quorate.api.tls.Pem;
 
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.Key;
-import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.PublicKey;
-import java.security.Signature;
 import java.security.interfaces.ECKey;
+import java.security.interfaces.ECPrivateKey;
+import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.EdECKey;
 import java.security.interfaces.RSAKey;
-import java.security.spec.MGF1ParameterSpec;
+import java.security.interfaces.RSAPublicKey;
 import java.security.spec.NamedParameterSpec;
-import java.security.spec.PSSParameterSpec;
+import java.util.Arrays;
 import java.util.Optional;
-
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
+import java.util.Set;
 
 /**
  * The keys of tokens: signs with the private one if there is one, checks with the public one, which
@@ -28,14 +43,24 @@ final class JwtKeys {
     private static final String PRIVATE = "the priv-key of --auth-token";
     private static final String PUBLIC = "the pub-key of --auth-token";
 
-    private final JwtMethod method;
-    private final Optional<Key> signing;
-    private final Key checking;
+    /** The shortest secret that Nimbus accepts for HS512, and the block size of SHA-256. */
+    private static final int PADDED_SECRET_BYTES = 64;
 
-    private JwtKeys(JwtMethod method, Optional<Key> signing, Key checking) {
-        this.method = method;
-        this.signing = signing;
-        this.checking = checking;
+    private final JWSHeader header;
+    private final Optional<JWSSigner> signer;
+    private final JWSVerifier verifier;
+
+    private JwtKeys(JwtMethod method, Optional<JWSSigner> signer, JWSVerifier verifier) {
+        this.header =
+                new JWSHeader.Builder(JWSAlgorithm.parse(method.title))
+                        .type(JOSEObjectType.JWT)
+                        // Keeps etcd's field order.
+                        .parsedBase64URL(
+                                Base64URL.encode(
+                                        "{\"alg\":\"" + method.title + "\",\"typ\":\"JWT\"}"))
+                        .build();
+        this.signer = signer;
+        this.verifier = verifier;
     }
 
     /**
@@ -49,21 +74,24 @@ final class JwtKeys {
             return method.family == JwtMethod.Family.HMAC
                     ? secret(method, privateKey)
                     : pair(method, privateKey, publicKey);
-        } catch (IOException | GeneralSecurityException e) {
+        } catch (IOException | GeneralSecurityException | JOSEException e) {
             throw new IllegalArgumentException("auth: " + e.getMessage(), e);
         }
     }
 
-    private static JwtKeys secret(JwtMethod method, byte[] bytes) {
+    private static JwtKeys secret(JwtMethod method, byte[] bytes) throws JOSEException {
         if (bytes.length == 0) {
             throw new IllegalArgumentException("auth: missing key data");
         }
-        Key key = new SecretKeySpec(bytes, method.algorithm);
-        return new JwtKeys(method, Optional.of(key), key);
+        // etcd accepts secrets of any length. HMAC pads short keys with zeros (RFC 2104, section
+        // 2),
+        // so padding them here does not change the signature.
+        byte[] key = Arrays.copyOf(bytes, Math.max(bytes.length, PADDED_SECRET_BYTES));
+        return new JwtKeys(method, Optional.of(new MACSigner(key)), new MACVerifier(key));
     }
 
     private static JwtKeys pair(JwtMethod method, byte[] privateKey, byte[] publicKey)
-            throws IOException, GeneralSecurityException {
+            throws IOException, GeneralSecurityException, JOSEException {
         if (privateKey.length == 0 && publicKey.length == 0) {
             throw new IllegalArgumentException("auth: missing key data");
         }
@@ -72,12 +100,11 @@ final class JwtKeys {
                         ? fitting(method, PUBLIC, Pem.publicKey(PUBLIC, publicKey))
                         : fitting(method, PRIVATE, publicHalf(privateKey));
         if (privateKey.length == 0) {
-            return new JwtKeys(method, Optional.empty(), checking);
+            return new JwtKeys(method, Optional.empty(), verifier(checking));
         }
         PrivateKey signing = fitting(method, PRIVATE, Pem.privateKey(PRIVATE, privateKey));
-        JwtKeys keys = new JwtKeys(method, Optional.of(signing), checking);
-        byte[] probe = {1};
-        if (!keys.isSignature(probe, keys.sign(probe))) {
+        JwtKeys keys = new JwtKeys(method, Optional.of(signer(signing)), verifier(checking));
+        if (!keys.verify(keys.sign(new Payload("{}")))) {
             throw new IllegalArgumentException("auth: public and private keys don't match");
         }
         return keys;
@@ -114,63 +141,49 @@ final class JwtKeys {
         return key;
     }
 
-    JwtMethod method() {
-        return method;
+    private static JWSSigner signer(PrivateKey key) throws JOSEException {
+        return switch (key) {
+            case ECPrivateKey ec -> new ECDSASigner(ec);
+            case EdECKey _ -> new Ed25519Jws.Signer(key);
+            // etcd accepts RSA keys below 2048 bits.
+            default -> new RSASSASigner(key, Set.of(AllowWeakRSAKey.getInstance()));
+        };
+    }
+
+    private static JWSVerifier verifier(PublicKey key) throws JOSEException {
+        return switch (key) {
+            case ECPublicKey ec -> new ECDSAVerifier(ec);
+            case RSAPublicKey rsa -> new RSASSAVerifier(rsa);
+            default -> new Ed25519Jws.Verifier(key);
+        };
+    }
+
+    /** Returns the configured algorithm, the only one that tokens may use. */
+    JWSAlgorithm algorithm() {
+        return header.getAlgorithm();
     }
 
     boolean canSign() {
-        return signing.isPresent();
+        return signer.isPresent();
     }
 
-    /** The signature of something; only with a private key. */
-    byte[] sign(byte[] data) {
-        Key key = signing.orElseThrow();
+    /** Signs a payload. Requires {@link #canSign}. */
+    JWSObject sign(Payload payload) {
+        JWSObject token = new JWSObject(header, payload);
         try {
-            if (method.family == JwtMethod.Family.HMAC) {
-                return mac(key, data);
-            }
-            Signature signature = signature();
-            signature.initSign((PrivateKey) key);
-            signature.update(data);
-            return signature.sign();
-        } catch (GeneralSecurityException e) {
+            token.sign(signer.orElseThrow());
+        } catch (JOSEException e) {
             throw new IllegalStateException("the key of --auth-token cannot sign", e);
         }
+        return token;
     }
 
-    /** Whether it is the signature of something. */
-    boolean isSignature(byte[] data, byte[] claimed) {
+    /** Returns whether the token has a valid signature of the configured algorithm. */
+    boolean verify(JWSObject token) {
         try {
-            if (method.family == JwtMethod.Family.HMAC) {
-                return MessageDigest.isEqual(mac(checking, data), claimed);
-            }
-            Signature signature = signature();
-            signature.initVerify((PublicKey) checking);
-            signature.update(data);
-            return signature.verify(claimed);
-        } catch (GeneralSecurityException notOfThisForm) {
+            return token.getHeader().getAlgorithm().equals(algorithm()) && token.verify(verifier);
+        } catch (JOSEException malformedSignature) {
             return false;
         }
-    }
-
-    private byte[] mac(Key key, byte[] data) throws GeneralSecurityException {
-        Mac mac = Mac.getInstance(method.algorithm);
-        mac.init(key);
-        return mac.doFinal(data);
-    }
-
-    private Signature signature() throws GeneralSecurityException {
-        if (method.family != JwtMethod.Family.RSA_PSS) {
-            return Signature.getInstance(method.algorithm);
-        }
-        Signature signature = Signature.getInstance("RSASSA-PSS");
-        signature.setParameter(
-                new PSSParameterSpec(
-                        method.algorithm,
-                        "MGF1",
-                        new MGF1ParameterSpec(method.algorithm),
-                        method.size,
-                        PSSParameterSpec.TRAILER_FIELD_BC));
-        return signature;
     }
 }

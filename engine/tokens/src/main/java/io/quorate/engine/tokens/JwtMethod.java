@@ -2,21 +2,21 @@ package io.quorate.engine.tokens;
 
 import java.util.Optional;
 
-/** How JSON Web Tokens may be signed (SE-103, RFC 7518 and RFC 8037), by the names of the JDK. */
+/** The signing algorithms that etcd accepts for JSON Web Tokens (RFC 7518, RFC 8037). */
 enum JwtMethod {
-    RS256("RS256", Family.RSA, "SHA256withRSA", 0),
-    RS384("RS384", Family.RSA, "SHA384withRSA", 0),
-    RS512("RS512", Family.RSA, "SHA512withRSA", 0),
-    PS256("PS256", Family.RSA_PSS, "SHA-256", 32),
-    PS384("PS384", Family.RSA_PSS, "SHA-384", 48),
-    PS512("PS512", Family.RSA_PSS, "SHA-512", 64),
-    ES256("ES256", Family.EC, "SHA256withECDSAinP1363Format", 256),
-    ES384("ES384", Family.EC, "SHA384withECDSAinP1363Format", 384),
-    ES512("ES512", Family.EC, "SHA512withECDSAinP1363Format", 521),
-    EDDSA("EdDSA", Family.ED, "Ed25519", 0),
-    HS256("HS256", Family.HMAC, "HmacSHA256", 0),
-    HS384("HS384", Family.HMAC, "HmacSHA384", 0),
-    HS512("HS512", Family.HMAC, "HmacSHA512", 0);
+    RS256("RS256", Family.RSA, 0),
+    RS384("RS384", Family.RSA, 0),
+    RS512("RS512", Family.RSA, 0),
+    PS256("PS256", Family.RSA_PSS, 0),
+    PS384("PS384", Family.RSA_PSS, 0),
+    PS512("PS512", Family.RSA_PSS, 0),
+    ES256("ES256", Family.EC, 256),
+    ES384("ES384", Family.EC, 384),
+    ES512("ES512", Family.EC, 521),
+    EDDSA("EdDSA", Family.ED, 0),
+    HS256("HS256", Family.HMAC, 0),
+    HS384("HS384", Family.HMAC, 0),
+    HS512("HS512", Family.HMAC, 0);
 
     enum Family {
         RSA,
@@ -31,16 +31,12 @@ enum JwtMethod {
 
     final Family family;
 
-    /** Of the signature; for PSS that of the digest. */
-    final String algorithm;
-
-    /** Bits of the curve; for PSS bytes of the salt. */
+    /** The curve size in bits for ECDSA, otherwise 0. */
     final int size;
 
-    JwtMethod(String title, Family family, String algorithm, int size) {
+    JwtMethod(String title, Family family, int size) {
         this.title = title;
         this.family = family;
-        this.algorithm = algorithm;
         this.size = size;
     }
 

@@ -2,14 +2,16 @@ package io.quorate.engine.tokens;
 
 import static java.lang.System.Logger.Level.WARNING;
 
-import io.quorate.api.text.JsonReader;
+import com.nimbusds.jose.JWSObject;
+import com.nimbusds.jose.Payload;
+
 import io.quorate.api.text.JsonWriter;
 import io.quorate.api.text.LogFields;
 import io.quorate.engine.state.Caller;
 import io.quorate.engine.state.EtcdError;
 import io.quorate.engine.state.Result;
 
-import java.nio.charset.StandardCharsets;
+import java.text.ParseException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Base64;
@@ -25,8 +27,6 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class JwtTokens implements Tokens {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.tokens");
-    private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
-    private static final Base64.Decoder DECODER = Base64.getUrlDecoder();
 
     private static final int VERIFIED_MAX = 4096;
 
@@ -62,23 +62,9 @@ final class JwtTokens implements Tokens {
             throw EtcdError.VERIFY_ONLY.exception();
         }
         long end = wallClock.instant().plus(ttl).getEpochSecond();
-        String head = "{\"alg\":\"" + keys.method().title + "\",\"typ\":\"JWT\"}";
-        String claims =
-                "{\"exp\":%d,\"revision\":%s,\"username\":%s}"
-                        .formatted(
-                                end,
-                                Long.toUnsignedString(result.authRevision()),
-                                JsonWriter.quote(user));
-        String signed = encode(utf8(head)) + "." + encode(utf8(claims));
-        return signed + "." + encode(keys.sign(utf8(signed)));
-    }
-
-    private static String encode(byte[] bytes) {
-        return ENCODER.encodeToString(bytes);
-    }
-
-    private static byte[] utf8(String text) {
-        return text.getBytes(StandardCharsets.UTF_8);
+        JsonWriter claims = JsonWriter.likeGo().beginObject().name("exp").value(end);
+        claims.name("revision").unsigned(result.authRevision()).name("username").value(user);
+        return keys.sign(new Payload(claims.endObject().toString())).serialize();
     }
 
     @Override
@@ -102,20 +88,15 @@ final class JwtTokens implements Tokens {
     private Map<?, ?> verifiedClaims(String token) {
         Map<?, ?> known = verified.get(token);
         if (known != null) return known;
-        String[] parts = token.split("\\.", -1);
-        if (parts.length != 3) {
-            throw new IllegalArgumentException(
-                    "token is malformed: token contains an invalid number of segments");
-        }
-        Map<?, ?> head = json(parts[0]);
-        if (!keys.method().title.equals(head.get("alg"))) {
+        JWSObject jws = parse(token);
+        if (!jws.getHeader().getAlgorithm().equals(keys.algorithm())) {
             throw new IllegalArgumentException("invalid signing method");
         }
-        byte[] signed = utf8(parts[0] + "." + parts[1]);
-        if (!keys.isSignature(signed, DECODER.decode(parts[2]))) {
-            throw new IllegalArgumentException("token signature is invalid");
+        if (!keys.verify(jws)) throw new IllegalArgumentException("token signature is invalid");
+        Map<?, ?> claims = jws.getPayload().toJSONObject();
+        if (claims == null) {
+            throw new IllegalArgumentException("token is malformed: not a JSON object");
         }
-        Map<?, ?> claims = json(parts[1]);
         if (verified.size() >= VERIFIED_MAX) verified.clear();
         verified.put(token, claims);
         return claims;
@@ -124,31 +105,35 @@ final class JwtTokens implements Tokens {
     private Caller caller(String token) {
         Map<?, ?> claims = verifiedClaims(token);
         long now = wallClock.instant().getEpochSecond();
-        if (claims.get("exp") instanceof Double end && now >= end) {
+        if (claims.get("exp") instanceof Number end && now >= end.doubleValue()) {
             throw new IllegalArgumentException("token has invalid claims: token is expired");
         }
-        if (claims.get("nbf") instanceof Double begin && now < begin) {
+        if (claims.get("nbf") instanceof Number begin && now < begin.doubleValue()) {
             throw new IllegalArgumentException("token has invalid claims: token is not valid yet");
         }
         if (!(claims.get("username") instanceof String user)) {
             throw new IllegalArgumentException("failed to obtain user claims from jwt token");
         }
-        if (!(claims.get("revision") instanceof Double revision)) {
+        if (!(claims.get("revision") instanceof Number revision)) {
             throw new IllegalArgumentException("failed to obtain revision claims from jwt token");
         }
         return new Caller(user, revision.longValue());
     }
 
-    private static Map<?, ?> json(String part) {
-        String text = new String(DECODER.decode(part), StandardCharsets.UTF_8);
-        try {
-            if (JsonReader.parse(text) instanceof Map<?, ?> fields) {
-                return fields;
-            }
-        } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("token is malformed: not JSON", e);
+    private static JWSObject parse(String token) {
+        String[] segments = token.split("\\.", -1);
+        if (segments.length != 3) {
+            throw new IllegalArgumentException(
+                    "token is malformed: token contains an invalid number of segments");
         }
-        throw new IllegalArgumentException("token is malformed: not a JSON object");
+        try {
+            // etcd requires strict base64url.
+            for (String segment : segments) Base64.getUrlDecoder().decode(segment);
+            return JWSObject.parse(token);
+        } catch (ParseException | RuntimeException e) {
+            // The header is unauthenticated input: any failure to parse it rejects the token.
+            throw new IllegalArgumentException("token is malformed: invalid JWS", e);
+        }
     }
 
     @Override

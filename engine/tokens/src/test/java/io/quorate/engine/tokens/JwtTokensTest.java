@@ -5,6 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.JWSObject;
+
 import io.quorate.api.tls.Pem;
 import io.quorate.engine.state.Caller;
 import io.quorate.engine.state.EtcdError;
@@ -16,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -32,6 +37,9 @@ import java.util.Base64;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
+
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
 
 /** JSON Web Tokens, made and checked. */
 class JwtTokensTest {
@@ -213,16 +221,55 @@ class JwtTokensTest {
     }
 
     private Optional<Caller> foreign(String claims) {
-        JwtKeys keys = JwtKeys.of(JwtMethod.HS512, utf8("s"), NONE);
-        String signed = encode("{\"alg\":\"HS512\"}") + "." + encode(claims);
-        String signature =
-                Base64.getUrlEncoder().withoutPadding().encodeToString(keys.sign(utf8(signed)));
-        return tokens(JwtMethod.HS512, utf8("s"), NONE).caller(signed + "." + signature, 3);
+        String token = hmacToken("HmacSHA512", utf8("s"), "{\"alg\":\"HS512\"}", claims);
+        return tokens(JwtMethod.HS512, utf8("s"), NONE).caller(token, 3);
+    }
+
+    /** Signs with the JDK, independently of the code under test. */
+    static String hmacToken(String algorithm, byte[] secret, String header, String claims) {
+        String signed = encode(header) + "." + encode(claims);
+        try {
+            Mac mac = Mac.getInstance(algorithm);
+            mac.init(new SecretKeySpec(secret, algorithm));
+            byte[] signature = mac.doFinal(utf8(signed));
+            return signed + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
+        } catch (GeneralSecurityException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 32, 63, 64, 65, 128, 129})
+    void hmacTokensMatchEtcdsEncodingForAnySecretLength(int length) {
+        byte[] secret = utf8("s".repeat(length));
+        String claims = "{\"exp\":1000000300,\"revision\":42,\"username\":\"u\"}";
+        for (int bits : new int[] {256, 384, 512}) {
+            String header = "{\"alg\":\"HS" + bits + "\",\"typ\":\"JWT\"}";
+            assertEquals(
+                    hmacToken("HmacSHA" + bits, secret, header, claims),
+                    give(tokens(JwtMethod.valueOf("HS" + bits), secret, NONE), "u"));
+        }
+    }
+
+    @Test
+    void tokenOfAnotherAlgorithmIsRejectedEvenWithTheSameKey() {
+        byte[] key = pair(JwtMethod.RS256).privateKey;
+        String token = give(tokens(JwtMethod.RS512, key, NONE), "u");
+        assertEquals(Optional.empty(), tokens(JwtMethod.RS256, key, NONE).caller(token, 42));
+    }
+
+    @Test
+    void rsaKeyOf1024BitsIsAccepted() throws GeneralSecurityException {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+        generator.initialize(1024);
+        Pair keys = pair(generator.generateKeyPair());
+        JwtTokens tokens = tokens(JwtMethod.RS256, keys.privateKey, keys.publicKey);
+        assertTrue(tokens.caller(give(tokens, "u"), 42).isPresent());
     }
 
     /** RFC 7515, appendix A.1; RFC 8037, appendix A.4. */
     @Test
-    void signaturesAreThoseOfTheStandards() {
+    void signaturesAreThoseOfTheStandards() throws Exception {
         Base64.Decoder base64 = Base64.getUrlDecoder();
         JwtKeys hmac =
                 JwtKeys.of(
@@ -232,27 +279,31 @@ class JwtTokensTest {
                                         + "PS4hcgUuTwjAzZr1Z9CAow"),
                         NONE);
         assertTrue(
-                hmac.isSignature(
-                        utf8(
+                hmac.verify(
+                        JWSObject.parse(
                                 "eyJ0eXAiOiJKV1QiLA0KICJhbGciOiJIUzI1NiJ9.eyJpc3MiOiJqb2UiLA0KICJl"
                                         + "eHAiOjEzMDA4MTkzODAsDQogImh0dHA6Ly9leGFtcGxlLmNvbS9pc19y"
-                                        + "b290Ijp0cnVlfQ"),
-                        base64.decode("dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk")));
+                                        + "b290Ijp0cnVlfQ."
+                                        + "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk")));
         byte[] head = {0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20};
         byte[] seed = base64.decode("nWGxne_9WmC6hEr0kuwsxERJxWl7MmkZcDusAxyuf2A");
         byte[] der = Arrays.copyOf(head, head.length + seed.length);
         System.arraycopy(seed, 0, der, head.length, seed.length);
         JwtKeys ed = JwtKeys.of(JwtMethod.EDDSA, pem("PRIVATE KEY", der), NONE);
+        assertTrue(
+                ed.verify(
+                        JWSObject.parse(
+                                "eyJhbGciOiJFZERTQSJ9.RXhhbXBsZSBvZiBFZDI1NTE5IHNpZ25pbmc."
+                                        + "hgyY0il_MGCjP0JzlnLWG1PPOt7-09PGcvMg3AIbQR6dWbhijcNR4ki4"
+                                        + "iylGjg5BhVsPt9g7sVvpAr_MuM0KAg")));
         assertEquals(
                 "hgyY0il_MGCjP0JzlnLWG1PPOt7-09PGcvMg3AIbQR6dWbhijcNR4ki4iylGjg5BhVsPt9g7sVvpAr_M"
                         + "uM0KAg",
-                Base64.getUrlEncoder()
-                        .withoutPadding()
-                        .encodeToString(
-                                ed.sign(
-                                        utf8(
-                                                "eyJhbGciOiJFZERTQSJ9.RXhhbXBsZSBvZiBFZDI1NTE5IHNp"
-                                                        + "Z25pbmc"))));
+                new Ed25519Jws.Signer(Pem.privateKey("key", pem("PRIVATE KEY", der)))
+                        .sign(
+                                new JWSHeader(JWSAlgorithm.EdDSA),
+                                utf8("eyJhbGciOiJFZERTQSJ9.RXhhbXBsZSBvZiBFZDI1NTE5IHNpZ25pbmc"))
+                        .toString());
     }
 
     @Test

@@ -18,8 +18,9 @@ import java.util.Random;
 class TokensFuzzTest {
     private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
     private static final Duration TTL = Duration.ofMinutes(5);
+    private static final byte[] SECRET = {1, 2, 3};
 
-    private final JwtKeys keys = JwtKeys.of(JwtMethod.HS256, new byte[] {1, 2, 3}, new byte[0]);
+    private final JwtKeys keys = JwtKeys.of(JwtMethod.HS256, SECRET, new byte[0]);
     private final Tokens jwt = new JwtTokens(keys, TTL, InstantSource.fixed(Instant.EPOCH));
     private final Tokens simple = new SimpleTokens(TTL.toNanos(), () -> 0, new Random(0));
 
@@ -32,8 +33,7 @@ class TokensFuzzTest {
         assertEquals(Optional.empty(), jwt.caller(text, 1));
         String[] lines = text.split("\n", 2);
         if (lines.length < 2) return;
-        String signed = encode(lines[0]) + "." + encode(lines[1]);
-        jwt.caller(signed + "." + BASE64.encodeToString(keys.sign(signed.getBytes(UTF_8))), 1);
+        jwt.caller(JwtTokensTest.hmacToken("HmacSHA256", SECRET, lines[0], lines[1]), 1);
     }
 
     static List<String> tokenSeeds() {
