@@ -19,4 +19,5 @@ module io.quorate.api.proto {
     exports io.quorate.api.proto.lock;
     exports io.quorate.api.proto.membership;
     exports io.quorate.api.proto.mvcc;
+    exports io.quorate.api.proto.raft;
 }

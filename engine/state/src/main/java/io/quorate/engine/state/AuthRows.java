@@ -1,12 +1,14 @@
 package io.quorate.engine.state;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+
+import io.quorate.api.proto.datadir.StoredUser;
 import io.quorate.spi.storage.StorageException;
 
-import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
 
 /**
  * Users and roles as etcd keeps them: by name, in the wire form of authpb.User (name 1, password 2,
@@ -15,188 +17,89 @@ import java.util.List;
  * them.
  */
 final class AuthRows {
-    private static final int NUMBER = 0;
-    private static final int BYTES = 2;
+    private static final String USERS = "authUsers";
+    private static final String ROLES = "authRoles";
 
     private AuthRows() {}
 
     static byte[] encode(User user) {
-        Out out = new Out();
-        out.bytes(1, utf8(user.name()));
-        out.bytes(2, user.password());
-        for (String role : user.roles()) out.message(3, utf8(role));
-        if (user.hasOptions()) {
-            Out options = new Out();
-            options.number(1, user.noPassword() ? 1 : 0);
-            out.message(4, options.toByteArray());
-        }
-        return out.toByteArray();
+        StoredUser.Builder stored =
+                StoredUser.newBuilder()
+                        .setName(ByteString.copyFromUtf8(user.name()))
+                        .setPassword(ByteString.copyFrom(user.password()));
+        for (String role : user.roles()) stored.addRoles(ByteString.copyFromUtf8(role));
+        if (user.hasOptions()) stored.getOptionsBuilder().setNoPassword(user.noPassword());
+        return stored.build().toByteArray();
     }
 
     static byte[] encode(Role role) {
-        Out out = new Out();
-        out.bytes(1, utf8(role.name()));
-        for (Permission of : role.permissions()) {
-            Out permission = new Out();
-            permission.number(1, of.type());
-            permission.bytes(2, of.key());
-            permission.bytes(3, of.rangeEnd());
-            out.message(2, permission.toByteArray());
+        var stored = io.quorate.api.proto.auth.Role.newBuilder();
+        stored.setName(ByteString.copyFromUtf8(role.name()));
+        for (Permission permission : role.permissions()) {
+            stored.addKeyPermissionBuilder()
+                    .setPermTypeValue(permission.type())
+                    .setKey(ByteString.copyFrom(permission.key()))
+                    .setRangeEnd(ByteString.copyFrom(permission.rangeEnd()));
         }
-        return out.toByteArray();
+        return stored.build().toByteArray();
     }
 
     /**
      * @throws StorageException.Corruption when it is no authpb.User
      */
     static User user(byte[] row) {
-        In in = new In(row, "authUsers");
-        String name = "";
-        byte[] password = new byte[0];
-        List<String> roles = new ArrayList<>();
-        boolean hasOptions = false;
-        boolean noPassword = false;
-        while (in.next()) {
-            switch (in.field) {
-                case 1 -> name = text(in.bytes());
-                case 2 -> password = in.bytes();
-                case 3 -> roles.add(text(in.bytes()));
-                case 4 -> {
-                    hasOptions = true;
-                    In options = new In(in.bytes(), "authUsers");
-                    while (options.next()) {
-                        if (options.field != 1) throw options.malformed();
-                        noPassword = options.number() != 0;
-                    }
-                }
-                default -> throw in.malformed();
-            }
-        }
-        return new User(name, password, List.copyOf(roles), hasOptions, noPassword);
+        StoredUser stored = parse(StoredUser.parser(), row, USERS);
+        rejectUnknownFields(stored.getOptions(), USERS);
+        return new User(
+                stored.getName().toStringUtf8(),
+                stored.getPassword().toByteArray(),
+                stored.getRolesList().stream().map(ByteString::toStringUtf8).toList(),
+                stored.hasOptions(),
+                stored.getOptions().getNoPassword());
     }
 
     /**
      * @throws StorageException.Corruption when it is no authpb.Role
      */
     static Role role(byte[] row) {
-        In in = new In(row, "authRoles");
-        String name = "";
-        List<Permission> permissions = new ArrayList<>();
-        while (in.next()) {
-            switch (in.field) {
-                case 1 -> name = text(in.bytes());
-                case 2 -> permissions.add(permission(in.bytes()));
-                default -> throw in.malformed();
-            }
-        }
-        return new Role(name, List.copyOf(permissions));
+        var stored = parse(io.quorate.api.proto.auth.Role.parser(), row, ROLES);
+        return new Role(
+                stored.getName().toStringUtf8(),
+                stored.getKeyPermissionList().stream().map(AuthRows::permission).toList());
     }
 
-    private static Permission permission(byte[] row) {
-        In in = new In(row, "authRoles");
-        int type = 0;
-        byte[] key = new byte[0];
-        byte[] rangeEnd = new byte[0];
-        while (in.next()) {
-            switch (in.field) {
-                case 1 -> type = (int) in.number();
-                case 2 -> key = in.bytes();
-                case 3 -> rangeEnd = in.bytes();
-                default -> throw in.malformed();
-            }
-        }
-        return new Permission(type, key, rangeEnd);
+    private static Permission permission(io.quorate.api.proto.auth.Permission stored) {
+        rejectUnknownFields(stored, ROLES);
+        return new Permission(
+                stored.getPermTypeValue(),
+                stored.getKey().toByteArray(),
+                stored.getRangeEnd().toByteArray());
     }
 
     static byte[] utf8(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static String text(byte[] bytes) {
-        return new String(bytes, StandardCharsets.UTF_8);
-    }
-
-    private static final class Out {
-        private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-
-        void number(int field, long number) {
-            if (number == 0) return;
-            varint(field << 3 | NUMBER);
-            varint(number);
-        }
-
-        void bytes(int field, byte[] value) {
-            if (value.length > 0) message(field, value);
-        }
-
-        /** Written even when empty. */
-        void message(int field, byte[] value) {
-            varint(field << 3 | BYTES);
-            varint(value.length);
-            bytes.writeBytes(value);
-        }
-
-        private void varint(long number) {
-            long rest = number;
-            for (; (rest & ~0x7fL) != 0; rest >>>= 7) bytes.write((int) (rest & 0x7f | 0x80));
-            bytes.write((int) rest);
-        }
-
-        byte[] toByteArray() {
-            return bytes.toByteArray();
+    private static <M extends Message> M parse(Parser<M> parser, byte[] row, String keyspace) {
+        try {
+            M message = parser.parseFrom(row);
+            rejectUnknownFields(message, keyspace);
+            return message;
+        } catch (InvalidProtocolBufferException e) {
+            throw malformed(keyspace);
         }
     }
 
-    private static final class In {
-        private final byte[] row;
-        private final String keyspace;
-        private int at;
-        private int type;
-        int field;
+    private static void rejectUnknownFields(Message message, String keyspace) {
+        if (!message.getUnknownFields().isEmpty()) throw malformed(keyspace);
+    }
 
-        In(byte[] row, String keyspace) {
-            this.row = row;
-            this.keyspace = keyspace;
-        }
-
-        boolean next() {
-            if (at == row.length) return false;
-            long tag = varint();
-            field = (int) (tag >>> 3);
-            type = (int) (tag & 7);
-            return true;
-        }
-
-        long number() {
-            if (type != NUMBER) throw malformed();
-            return varint();
-        }
-
-        byte[] bytes() {
-            if (type != BYTES) throw malformed();
-            long length = varint();
-            if (length < 0 || length > row.length - at) throw malformed();
-            at += (int) length;
-            return Arrays.copyOfRange(row, at - (int) length, at);
-        }
-
-        private long varint() {
-            long number = 0;
-            for (int shift = 0; shift < 64 && at < row.length; shift += 7) {
-                byte next = row[at++];
-                number |= (long) (next & 0x7f) << shift;
-                if (next >= 0) return number;
-            }
-            throw malformed();
-        }
-
-        StorageException malformed() {
-            return new StorageException.Corruption(
-                    "keyspace "
-                            + keyspace
-                            + ": a row is not what etcd 3.7 keeps there; restore this member from"
-                            + " a snapshot or from its peers",
-                    null);
-        }
+    private static StorageException malformed(String keyspace) {
+        return new StorageException.Corruption(
+                "keyspace "
+                        + keyspace
+                        + ": a record is not a valid etcd 3.7 user or role; restore this member"
+                        + " from a snapshot or from its peers",
+                null);
     }
 }

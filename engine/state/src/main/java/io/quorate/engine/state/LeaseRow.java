@@ -1,11 +1,11 @@
 package io.quorate.engine.state;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
 
@@ -14,14 +14,6 @@ import java.util.HexFormat;
  * TTL 2, RemainingTTL 3, zero fields left out.
  */
 final class LeaseRow {
-    private static final VarHandle LONG =
-            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
-
-    private static final int VARINT_MAX = 10;
-    private static final int ID = 1 << 3;
-    private static final int TTL = 2 << 3;
-    private static final int REMAINING = 3 << 3;
-
     private LeaseRow() {}
 
     static void put(Lease lease, WriteBatch batch) {
@@ -33,58 +25,30 @@ final class LeaseRow {
     }
 
     static byte[] key(long id) {
-        byte[] key = new byte[8];
-        LONG.set(key, 0, id);
-        return key;
+        return ByteBuffer.allocate(Long.BYTES).putLong(id).array();
     }
 
     static byte[] encode(Lease lease) {
-        byte[] row = new byte[3 * (1 + VARINT_MAX)];
-        int end = field(row, 0, ID, lease.id());
-        end = field(row, end, TTL, lease.ttl());
-        end = field(row, end, REMAINING, lease.remaining());
-        return Arrays.copyOf(row, end);
+        return io.quorate.api.proto.lease.Lease.newBuilder()
+                .setID(lease.id())
+                .setTTL(lease.ttl())
+                .setRemainingTTL(lease.remaining())
+                .build()
+                .toByteArray();
     }
 
     /**
      * @throws StorageException.Corruption when it is not the row of this lease
      */
     static Lease decode(byte[] key, byte[] row) {
-        long[] fields = new long[4];
-        int at = 0;
         try {
-            while (at < row.length) {
-                int field = row[at] >>> 3;
-                if ((row[at++] & 7) != 0 || field < 1 || field > 3) throw malformed(key);
-                long number = 0;
-                int shift = 0;
-                byte next;
-                do {
-                    next = row[at++];
-                    number |= (long) (next & 0x7f) << shift;
-                    shift += 7;
-                } while (next < 0 && shift < 70);
-                fields[field] = number;
-            }
-        } catch (ArrayIndexOutOfBoundsException e) {
+            var lease = io.quorate.api.proto.lease.Lease.parseFrom(row);
+            boolean matchesKey = lease.getID() != 0 && Arrays.equals(key, key(lease.getID()));
+            if (!matchesKey || !lease.getUnknownFields().isEmpty()) throw malformed(key);
+            return new Lease(lease.getID(), lease.getTTL(), lease.getRemainingTTL());
+        } catch (InvalidProtocolBufferException e) {
             throw malformed(key);
         }
-        Lease lease = new Lease(fields[1], fields[2], fields[3]);
-        if (key.length != 8 || (long) LONG.get(key, 0) != lease.id() || lease.id() == 0) {
-            throw malformed(key);
-        }
-        return lease;
-    }
-
-    private static int field(byte[] row, int at, int tag, long number) {
-        if (number == 0) return at;
-        row[at++] = (byte) tag;
-        while ((number & ~0x7fL) != 0) {
-            row[at++] = (byte) (number | 0x80);
-            number >>>= 7;
-        }
-        row[at++] = (byte) number;
-        return at;
     }
 
     private static StorageException malformed(byte[] key) {
