@@ -48,6 +48,8 @@
     <module>engine/console</module>
     <module>engine/v2</module>
     <module>engine/server</module>
+    <!-- For tests only, but Maven resolves test dependencies in the quick build too. -->
+    <module>engine/testing/fixtures</module>
     <module>backends/memory</module>
     <module>backends/file</module>
     <module>backends/xodus-library</module>
@@ -103,21 +105,25 @@
     <slf4j.version>2.0.18</slf4j.version>
     <junit.version>6.1.3</junit.version>
     <jazzer.version>0.30.0</jazzer.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <jmh.version>1.37</jmh.version>
     <jetcd.version>0.8.7</jetcd.version>
     <google-java-format.version>2.0.0</google-java-format.version>
-    <!-- What google-java-format formats Markdown in comments with. -->
-    <commonmark.version>0.29.0</commonmark.version>
+    <checkstyle.version>14.4.0</checkstyle.version>
+    <errorprone.version>2.53.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <jacoco.version>0.8.16</jacoco.version>
+    <surefire.version>3.6.1</surefire.version>
     <guava.version>33.8.0-jre</guava.version>
 
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Reproducible jars: entries carry this time, not the time of the build. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <source.mode>write</source.mode>
-    <format.phase>validate</format.phase>
-    <!-- all: tarballs, image, packages and start-up cache too; folder: what bin/etcd needs. -->
-    <assemble>all</assemble>
+    <!-- folder: what bin/etcd needs; tarball: also the AOT caches and the plain tarball; all: every format (profile packaging). -->
+    <assemble>tarball</assemble>
+    <!-- JUnit tags that Surefire and Failsafe skip. The profile packaging clears this. -->
+    <excludedGroups>packaging</excludedGroups>
     <!-- What runs the programs of the build: the toolchain's, unless Maven's own JDK is new enough. -->
     <build.java>java</build.java>
     <module-info-as-17.phase>process-classes</module-info-as-17.phase>
@@ -125,6 +131,9 @@
     <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
     <!-- Extra JVM arguments of one module's tests. -->
     <test.jvm.args/>
+    <!-- The JaCoCo agent, set by the profile coverage. -->
+    <test.agent/>
+    <test.argLine>"-Djava.util.logging.config.file=${maven.multiModuleProjectDirectory}/.build/test-logging.properties" ${test.jvm} ${test.jvm.args}</test.argLine>
     <!-- Extra -Xlint keys of one module, say ",-deprecation". -->
     <lint.off/>
   </properties>
@@ -638,6 +647,16 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-testing-fixtures</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
         <artifactId>quorate-engine-checker</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -726,17 +745,34 @@
               <!-- gRPC, protobuf and guava publish no module descriptors; requiring them by automatic name is a decision (docs/adr/0003), not a slip. -->
               <arg>-Xlint:all,-processing,-requires-automatic,-requires-transitive-automatic,-missing-explicit-ctor${lint.off}</arg>
               <arg>-Werror</arg>
+              <!-- Only used where Maven runs on an older JDK and forks a short-lived javac for each module. -->
+              <arg>-J-XX:TieredStopAtLevel=1</arg>
+              <arg>-J-XX:+UseSerialGC</arg>
             </compilerArgs>
           </configuration>
         </plugin>
         <plugin>
+          <!-- Unit tests: classes named *Test. -->
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>${surefire.version}</version>
           <configuration>
-            <argLine>-Djava.util.logging.config.file=${maven.multiModuleProjectDirectory}/.build/test-logging.properties ${test.jvm} ${test.jvm.args}</argLine>
+            <argLine>@{test.agent} ${test.argLine}</argLine>
             <trimStackTrace>false</trimStackTrace>
-            <!-- A test that hangs fails its module; the longest takes a quarter of an hour. -->
+            <!-- A test that hangs fails its module. -->
+            <forkedProcessTimeoutInSeconds>4500</forkedProcessTimeoutInSeconds>
+          </configuration>
+        </plugin>
+        <plugin>
+          <!-- Tests that start processes or clusters: classes named *IT. -->
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-failsafe-plugin</artifactId>
+          <version>${surefire.version}</version>
+          <configuration>
+            <argLine>@{test.agent} ${test.argLine}</argLine>
+            <!-- As in Surefire, so that a test runs the same way under either plugin. -->
+            <classesDirectory>${project.build.outputDirectory}</classesDirectory>
+            <trimStackTrace>false</trimStackTrace>
             <forkedProcessTimeoutInSeconds>4500</forkedProcessTimeoutInSeconds>
           </configuration>
         </plugin>
@@ -771,6 +807,12 @@
           <version>3.6.4</version>
         </plugin>
         <plugin>
+          <!-- 1.8 is the last line that runs on Maven 3.8. -->
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>flatten-maven-plugin</artifactId>
+          <version>1.8.0</version>
+        </plugin>
+        <plugin>
           <groupId>org.cyclonedx</groupId>
           <artifactId>cyclonedx-maven-plugin</artifactId>
           <version>2.9.3</version>
@@ -784,6 +826,33 @@
       </plugins>
     </pluginManagement>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.7.0</version>
+        <inherited>false</inherited>
+        <executions>
+          <execution>
+            <id>prerequisites</id>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireMavenVersion>
+                  <version>[3.8.7,)</version>
+                </requireMavenVersion>
+                <requireJavaVersion>
+                  <!-- Enforcer cannot see the JDKs that the next plugin discovers, so it explains that plugin's error in advance. -->
+                  <level>WARN</level>
+                  <version>[25,)</version>
+                  <message>Quorate needs JDK 25, and Maven runs on Java ${java.version}. The build now looks for an installed JDK 25. If it stops with "Cannot find matching toolchain", install one and set JAVA_HOME to it.</message>
+                </requireJavaVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <!-- Finds a JDK 25 or newer by itself when Maven runs on an older one. -->
         <groupId>org.apache.maven.plugins</groupId>
@@ -828,44 +897,41 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- The formatter: rewrites the sources in a developer's build, only checks them where CI is set. -->
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <inherited>false</inherited>
+        <artifactId>maven-failsafe-plugin</artifactId>
         <executions>
           <execution>
-            <id>formatter-jars</id>
-            <phase>${format.phase}</phase>
             <goals>
-              <goal>copy</goal>
+              <goal>integration-test</goal>
+              <goal>verify</goal>
             </goals>
-            <configuration>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>com.google.googlejavaformat</groupId>
-                  <artifactId>google-java-format</artifactId>
-                  <version>${google-java-format.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.google.guava</groupId>
-                  <artifactId>guava</artifactId>
-                  <version>${guava.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.commonmark</groupId>
-                  <artifactId>commonmark</artifactId>
-                  <version>${commonmark.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.commonmark</groupId>
-                  <artifactId>commonmark-ext-gfm-tables</artifactId>
-                  <version>${commonmark.version}</version>
-                </artifactItem>
-              </artifactItems>
-              <outputDirectory>${project.build.directory}/formatter</outputDirectory>
-            </configuration>
           </execution>
         </executions>
+      </plugin>
+      <plugin>
+        <!--
+          mvn -N spotless:apply formats all Java sources; the profile analysis checks them. Both need Maven to run on JDK 25,
+          because google-java-format parses with the compiler of the running JVM.
+        -->
+        <groupId>com.diffplug.spotless</groupId>
+        <artifactId>spotless-maven-plugin</artifactId>
+        <version>3.11.0</version>
+        <inherited>false</inherited>
+        <configuration>
+          <java>
+            <includes>
+              <include>**/*.java</include>
+            </includes>
+            <excludes>
+              <exclude>**/target/**</exclude>
+            </excludes>
+            <googleJavaFormat>
+              <version>${google-java-format.version}</version>
+              <style>AOSP</style>
+              <reorderImports>true</reorderImports>
+            </googleJavaFormat>
+          </java>
+        </configuration>
       </plugin>
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
@@ -873,32 +939,9 @@
         <inherited>false</inherited>
         <executions>
           <execution>
-            <id>format</id>
-            <phase>${format.phase}</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <executable>${build.java}</executable>
-              <arguments>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</argument>
-                <argument>-cp</argument>
-                <argument>${project.build.directory}/formatter/*</argument>
-                <argument>${project.basedir}/.build/Format.java</argument>
-                <argument>${source.mode}</argument>
-                <argument>${project.basedir}</argument>
-              </arguments>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- The page of covered rows, made from the tags of the tests. -->
+            <!-- Fails if the generated compatibility page does not match the tags of the tests. -->
             <id>compatibility</id>
-            <phase>${format.phase}</phase>
+            <phase>verify</phase>
             <goals>
               <goal>exec</goal>
             </goals>
@@ -906,7 +949,7 @@
               <executable>${build.java}</executable>
               <arguments>
                 <argument>${project.basedir}/.build/Compatibility.java</argument>
-                <argument>${source.mode}</argument>
+                <argument>check</argument>
                 <argument>${project.basedir}</argument>
               </arguments>
             </configuration>
@@ -932,6 +975,7 @@
         <module>transports/hazelcast</module>
         <module>engine/checker</module>
         <module>engine/simulator</module>
+        <module>distribution/bom</module>
         <module>distribution/embedded</module>
         <module>distribution/embedded-junit</module>
         <module>distribution/benchmarks</module>
@@ -947,7 +991,7 @@
         </property>
       </activation>
       <properties>
-        <format.phase>none</format.phase>
+        <enforcer.skip>true</enforcer.skip>
         <assemble>folder</assemble>
       </properties>
       <build>
@@ -982,6 +1026,16 @@
               </execution>
             </executions>
           </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
         </plugins>
       </build>
     </profile>
@@ -997,15 +1051,188 @@
       </properties>
     </profile>
     <profile>
-      <id>ci</id>
+      <!-- -Dtest=NAME selects any test class, *IT included. Surefire runs it, and Failsafe runs nothing. -->
+      <id>selected-tests</id>
       <activation>
         <property>
-          <name>env.CI</name>
+          <name>test</name>
         </property>
       </activation>
       <properties>
-        <source.mode>check</source.mode>
+        <skipITs>true</skipITs>
       </properties>
+    </profile>
+    <profile>
+      <!-- Also builds the tarball with a runtime, the image, the deb and the rpm, and runs the tests tagged "packaging". -->
+      <id>packaging</id>
+      <properties>
+        <assemble>all</assemble>
+        <excludedGroups/>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Formatting, Checkstyle, Error Prone and NullAway. -->
+      <id>analysis</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <id>analysis-jdk</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requireJavaVersion>
+                      <version>[25,)</version>
+                      <message>The profile "analysis" needs Maven itself to run on JDK 25, not on Java ${java.version}. Set JAVA_HOME to a JDK 25.</message>
+                    </requireJavaVersion>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <phase>validate</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-checkstyle-plugin</artifactId>
+            <version>3.6.0</version>
+            <inherited>false</inherited>
+            <dependencies>
+              <dependency>
+                <groupId>com.puppycrawl.tools</groupId>
+                <artifactId>checkstyle</artifactId>
+                <version>${checkstyle.version}</version>
+              </dependency>
+            </dependencies>
+            <executions>
+              <execution>
+                <phase>validate</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+                <configuration>
+                  <configLocation>.build/checkstyle.xml</configLocation>
+                  <sourceDirectories>
+                    <sourceDirectory>${project.basedir}</sourceDirectory>
+                  </sourceDirectories>
+                  <excludes>**/target/**,**/module-info.java</excludes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <!-- Error Prone's error-level checks, on main code. NullAway checks what JSpecify's @NullMarked covers. -->
+                  <compilerArgs combine.children="append">
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -XepExcludedPaths:.*/target/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
+                  </compilerArgs>
+                  <annotationProcessorPaths combine.children="append">
+                    <path>
+                      <groupId>com.google.errorprone</groupId>
+                      <artifactId>error_prone_core</artifactId>
+                      <version>${errorprone.version}</version>
+                    </path>
+                    <path>
+                      <groupId>com.uber.nullaway</groupId>
+                      <artifactId>nullaway</artifactId>
+                      <version>${nullaway.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!--
+        Records coverage in the test JVMs. Afterwards, mvn -N -Pcoverage antrun:run writes one report for all modules to
+        target/coverage. Servers that tests start as separate processes are not measured.
+      -->
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>${jacoco.version}</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>prepare-agent</goal>
+                </goals>
+                <configuration>
+                  <propertyName>test.agent</propertyName>
+                  <includes>
+                    <include>io.quorate.*</include>
+                  </includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- JaCoCo's Ant task finds modules by pattern; its report-aggregate goal would need a list of them. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <version>3.2.0</version>
+            <inherited>false</inherited>
+            <dependencies>
+              <dependency>
+                <groupId>org.jacoco</groupId>
+                <artifactId>org.jacoco.ant</artifactId>
+                <version>${jacoco.version}</version>
+              </dependency>
+            </dependencies>
+            <configuration>
+              <target>
+                <taskdef name="report" classname="org.jacoco.ant.ReportTask" classpathref="maven.plugin.classpath"/>
+                <mkdir dir="target/coverage"/>
+                <report>
+                  <executiondata>
+                    <fileset dir="." includes="**/target/jacoco.exec"/>
+                  </executiondata>
+                  <structure name="Quorate">
+                    <classfiles>
+                      <fileset dir="." includes="**/target/classes/io/quorate/**/*.class"
+                               excludes="api/proto/**,**/jmh_generated/**"/>
+                    </classfiles>
+                    <sourcefiles encoding="UTF-8">
+                      <dirset dir="." includes="**/src/main/java"/>
+                    </sourcefiles>
+                  </structure>
+                  <html destdir="target/coverage"/>
+                  <xml destfile="target/coverage/jacoco.xml"/>
+                </report>
+              </target>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- What people who write plugins read in their editors: sources and Javadoc beside the jars (docs/HACKING.md). -->

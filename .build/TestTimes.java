@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 
 /**
  * Where the time of the tests goes: {@code TestTimes DIR [SAMPLES]} reads the reports of Surefire
- * below DIR and prints the modules and the longest classes, with their seconds and how much of
- * these the processors did nothing.
+ * and Failsafe below DIR and prints the modules and the longest classes, with their seconds and how
+ * much of these the processors did nothing.
  *
  * <p>SAMPLES has a line for each second or so, {@code MILLIS BUSY}: the time of day and the
  * milliseconds that all processors have worked until then. {@code .ci/run} writes it. Without it
@@ -41,11 +41,20 @@ public final class TestTimes {
                 base,
                 new SimpleFileVisitor<>() {
                     @Override
+                    public FileVisitResult preVisitDirectory(Path dir, BasicFileAttributes of) {
+                        // Projects that end-to-end tests build have reports of their own.
+                        return dir.endsWith("target/members")
+                                ? FileVisitResult.SKIP_SUBTREE
+                                : FileVisitResult.CONTINUE;
+                    }
+
+                    @Override
                     public FileVisitResult visitFile(Path file, BasicFileAttributes of)
                             throws IOException {
                         Matcher name = REPORT.matcher(file.getFileName().toString());
                         if (name.matches()) {
-                            String module = base.relativize(file).subpath(0, 2).toString();
+                            // MODULE/target/surefire-reports/FILE, or failsafe-reports
+                            String module = base.relativize(file).toString().split("/target/")[0];
                             classes.add(
                                     row(
                                             module,

@@ -14,6 +14,12 @@
 
   <properties>
     <quorate.home>${maven.multiModuleProjectDirectory}/distribution/tarball/target/quorate</quorate.home>
+    <!-- Test classes run in this many JVMs, because they often wait for the processes that they start. At most 8 (ports). -->
+    <forkCount>3</forkCount>
+    <!-- The example plugins are built with the same Maven and the same local repository. -->
+    <test.jvm.args>-Dquorate.fork=${surefire.forkNumber} "-Dquorate.home=${quorate.home}"
+      "-Dquorate.base=${maven.multiModuleProjectDirectory}" -Dquorate.version=${project.version}
+      "-Dmaven.home=${maven.home}" "-Dmaven.repository=${settings.localRepository}"</test.jvm.args>
     <!-- There are no main classes, so the compiler finds no folder of them. -->
     <lint.off>,-path</lint.off>
     <!-- There is no artifact either. -->
@@ -75,6 +81,13 @@
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-distribution-bom</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <!-- Likewise the transport that is installed by command. -->
@@ -145,6 +158,16 @@
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-distribution-etcdctl</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -159,24 +182,6 @@
             <phase>none</phase>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- They start real processes and wait for them most of the time. -->
-          <forkCount>2</forkCount>
-          <systemPropertyVariables>
-            <!-- Maven itself would find nothing in an expression that stands alone. -->
-            <quorate.fork>0${surefire.forkNumber}</quorate.fork>
-            <quorate.home>${quorate.home}</quorate.home>
-            <quorate.base>${maven.multiModuleProjectDirectory}</quorate.base>
-            <quorate.version>${project.version}</quorate.version>
-            <!-- The example of a vendor's plugin is built with the same Maven and the same downloads. -->
-            <maven.home>${maven.home}</maven.home>
-            <maven.repository>${settings.localRepository}</maven.repository>
-          </systemPropertyVariables>
-        </configuration>
       </plugin>
     </plugins>
   </build>

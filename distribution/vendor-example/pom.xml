@@ -17,12 +17,23 @@
     <plugin.folder>${project.build.directory}/plugin/rocks</plugin.folder>
   </properties>
 
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-distribution-bom</artifactId>
+        <version>${quorate.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
   <dependencies>
     <!-- Provided: the server has the SPI, the plugin must not bring another. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-storage</artifactId>
-      <version>${quorate.version}</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -33,7 +44,6 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-storage-tck</artifactId>
-      <version>${quorate.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -14,7 +14,7 @@
 
   <properties>
     <!-- Tests look at what is logged, which the module does through System.Logger, and call members by our client. -->
-    <test.jvm.args>--add-modules java.logging --add-reads io.quorate.engine.server=java.logging,io.quorate.api.client</test.jvm.args>
+    <test.jvm.args>-Dquorate.fork=${surefire.forkNumber} --add-modules java.logging --add-reads io.quorate.engine.server=java.logging,io.quorate.api.client</test.jvm.args>
   </properties>
 
   <dependencies>
@@ -168,4 +168,17 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <!-- Cluster tests mostly wait for elections and timeouts. -->
+          <forkCount>3</forkCount>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -14,13 +14,11 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-discovery</artifactId>
-      <version>${quorate.version}</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-discovery-tck</artifactId>
-      <version>${quorate.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

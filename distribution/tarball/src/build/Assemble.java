@@ -12,6 +12,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Executors;
 import java.util.jar.JarFile;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
@@ -21,7 +22,8 @@ import java.util.zip.ZipEntry;
  * lib}, the licenses of all jars, and the AOT cache of this place. Its own {@code quorate-pack}
  * then makes the tarballs, the image and the packages.
  *
- * <p>The last argument is {@code all}, or {@code folder} for the folder alone, without its cache.
+ * <p>The last argument is {@code all} for every format, {@code tarball} for the plain tarball only,
+ * or {@code folder} for the directory alone, without AOT caches.
  */
 public final class Assemble {
     /** The programs that start from a cache, each with its script and the word that chooses it. */
@@ -47,7 +49,7 @@ public final class Assemble {
         for (Path file : files(home)) Files.setLastModifiedTime(file, time);
         if (args[5].equals("folder")) return;
 
-        pack(home, recipe);
+        pack(home, recipe, args[5].equals("all"));
         recordCaches(home);
     }
 
@@ -165,14 +167,15 @@ public final class Assemble {
         return jar.replaceAll("-.*", "").replaceAll("\\.jar$", "");
     }
 
-    private static void pack(Path home, String recipe) throws Exception {
+    private static void pack(Path home, String recipe, boolean allFormats) throws Exception {
         if (!Files.exists(home.resolve("sbom.cdx.json"))) {
             System.err.println("Nothing is packed: Maven makes no SBOM while it is offline.");
             return;
         }
-        run(
-                List.of(home + "/bin/quorate-pack", recipe, "--into=" + home.getParent()),
-                Map.of("JAVA_HOME", System.getProperty("java.home")));
+        List<String> command = new ArrayList<>();
+        command.addAll(List.of(home + "/bin/quorate-pack", recipe, "--into=" + home.getParent()));
+        if (!allFormats) command.add("--formats=tarball");
+        run(command, Map.of("JAVA_HOME", System.getProperty("java.home")));
     }
 
     /**
@@ -181,20 +184,24 @@ public final class Assemble {
     private static void recordCaches(Path home) throws Exception {
         Map<String, String> record =
                 Map.of("JAVA_HOME", System.getProperty("java.home"), "QUORATE_AOT", "record");
-        for (var tool : CACHED.entrySet()) {
-            Files.deleteIfExists(home.resolve("lib/" + tool.getKey() + ".aot.stamp"));
-            List<String> command = new ArrayList<>(tool.getValue());
-            command.set(0, home.resolve("bin/" + command.getFirst()).toString());
-            try {
-                run(command, record);
-            } catch (IOException e) {
-                System.err.println(e.getMessage());
+        try (var recordings = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (var tool : CACHED.entrySet()) {
+                Files.deleteIfExists(home.resolve("lib/" + tool.getKey() + ".aot.stamp"));
+                List<String> command = new ArrayList<>(tool.getValue());
+                command.set(0, home.resolve("bin/" + command.getFirst()).toString());
+                recordings.execute(() -> {
+                    try {
+                        run(command, record);
+                    } catch (IOException | InterruptedException e) {
+                        System.err.println(e.getMessage());
+                    }
+                });
             }
         }
     }
 
     private static void run(List<String> command, Map<String, String> environment)
-            throws Exception {
+            throws IOException, InterruptedException {
         ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
         builder.environment().putAll(environment);
         int exit = builder.start().waitFor();

@@ -248,7 +248,9 @@ final class AddressesTest {
             List<String> grpcPort = List.of("--endpoints=" + member.endpoint());
             List<String> httpPort = List.of("--endpoints=127.0.0.1:" + http);
             assertEquals(0, run(Binaries.etcdctl37(), grpcPort, "put", "k", "v").exit());
-            assertNotEquals(0, run(Binaries.etcdctl37(), httpPort, "put", "k", "v").exit());
+            // etcdctl retries until the timeout.
+            String[] put = {"put", "k", "v", "--command-timeout=5s", "--dial-timeout=5s"};
+            assertNotEquals(0, run(Binaries.etcdctl37(), httpPort, put).exit());
             for (String path : List.of("/version", "/health", "/metrics", "/debug/vars")) {
                 assertTrue(page(http, path).startsWith("HTTP/1.1 200 OK\r\n"), path);
                 // Nobody answers by HTTP/1.1; etcd says good-bye by HTTP/2 first.

@@ -1,32 +1,71 @@
 package io.quorate.checks;
 
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.io.pem.PemObject;
+import org.bouncycastle.util.io.pem.PemWriter;
+
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
+import java.io.OutputStream;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
-import java.util.ArrayList;
-import java.util.Base64;
-import java.util.HexFormat;
-import java.util.List;
+import java.security.spec.ECGenParameterSpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/** An authority that signs certificates, made of the JDK's keytool. */
+/** A certificate authority for tests. It writes certificates and P-256 keys as PEM files. */
 final class Certificates {
     private static final String PASSWORD = "password";
+    private static final X500Name ISSUER = new X500Name("CN=ca");
+    private static final Duration VALIDITY = Duration.ofDays(2);
+    private static final int ENCIPHERMENT = KeyUsage.keyEncipherment | KeyUsage.dataEncipherment;
+    private static final Map<String, KeyPurposeId> PURPOSES =
+            Map.of(
+                    "serverAuth",
+                    KeyPurposeId.id_kp_serverAuth,
+                    "clientAuth",
+                    KeyPurposeId.id_kp_clientAuth);
+    private static final GeneralName[] LOOPBACK = {
+        new GeneralName(GeneralName.iPAddress, "127.0.0.1"), dnsName("localhost")
+    };
 
     private final Path folder;
     private final Path store;
+    private final KeyPair issuerKeys = generateKeys();
 
     Certificates(Path folder) throws Exception {
         this.folder = folder;
-        this.store = folder.resolve("keys.p12");
-        generate("ca", "CN=ca", "-ext", "bc:c");
-        Files.write(authority(), keytool("-exportcert", "-rfc", "-alias", "ca"));
+        this.store = folder.resolve("trust.p12");
+        var builder = builder(ISSUER, issuerKeys, Instant.now());
+        builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
+        writePem(authority(), "CERTIFICATE", signed(builder));
+        try (OutputStream out = Files.newOutputStream(store)) {
+            trustStore().store(out, PASSWORD.toCharArray());
+        }
     }
 
     /** The certificate that is trusted by all that trust this authority. */
@@ -59,69 +98,67 @@ final class Certificates {
 
     /** As the first, for clients of the JDK, which insist on one more usage. */
     void issueForJdk(String name) throws Exception {
-        issue(name, "CN=" + name, "serverAuth,clientAuth", "digitalSignature");
+        issue(name, "CN=" + name, "serverAuth,clientAuth", KeyUsage.digitalSignature, LOOPBACK);
     }
 
     /** As above, with other purposes. */
     void issue(String name, String subject, String purposes) throws Exception {
-        issue(name, subject, purposes, "keyEncipherment,dataEncipherment");
+        issue(name, subject, purposes, ENCIPHERMENT, LOOPBACK);
     }
 
     /** As the first, but good for this domain and for no other host. */
     void issueFor(String domain, String name) throws Exception {
-        issue(name, "CN=" + name, "serverAuth,clientAuth", "digitalSignature", "dns:" + domain);
+        issue(
+                name,
+                "CN=" + name,
+                "serverAuth,clientAuth",
+                KeyUsage.digitalSignature,
+                dnsName(domain));
     }
 
-    private void issue(String name, String subject, String purposes, String usages)
-            throws Exception {
-        issue(name, subject, purposes, usages, "ip:127.0.0.1,dns:localhost");
-    }
-
-    /** Issues a certificate for DNS names that keytool's own syntax rejects. */
+    /** Issues a certificate for these DNS names, which need not be valid host names. */
     void issueForNames(String name, String... hosts) throws Exception {
-        StringBuilder names = new StringBuilder();
-        for (String host : hosts) {
-            String hex = HexFormat.of().formatHex(host.getBytes(StandardCharsets.US_ASCII));
-            names.append("82%02x%s".formatted(host.length(), hex));
-        }
-        sign(name, "CN=" + name, "-ext", "2.5.29.17=30%02x%s".formatted(names.length() / 2, names));
+        GeneralName[] names =
+                Stream.of(hosts).map(Certificates::dnsName).toArray(GeneralName[]::new);
+        sign(name, "CN=" + name, Instant.now(), names);
     }
 
     /** Issues a certificate for localhost that expired yesterday. */
     void issueExpired(String name) throws Exception {
-        sign(name, "CN=" + name, "-startdate", "-3d", "-ext", "san=ip:127.0.0.1,dns:localhost");
+        sign(name, "CN=" + name, Instant.now().minus(Duration.ofDays(3)), LOOPBACK);
     }
 
-    private void issue(String name, String subject, String purposes, String usages, String hosts)
+    private void issue(
+            String name, String subject, String purposes, int usages, GeneralName... hosts)
             throws Exception {
+        KeyPurposeId[] ids =
+                Stream.of(purposes.split(",")).map(PURPOSES::get).toArray(KeyPurposeId[]::new);
         sign(
                 name,
                 subject,
-                "-ext",
-                "ku=" + usages,
-                "-ext",
-                "eku=" + purposes,
-                "-ext",
-                "san=" + hosts);
+                Instant.now(),
+                hosts,
+                Extension.create(Extension.keyUsage, false, new KeyUsage(usages)),
+                Extension.create(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(ids)));
     }
 
-    private void sign(String name, String subject, String... options) throws Exception {
-        generate(name, subject);
-        Path request = folder.resolve(name + ".csr");
-        Files.write(request, keytool("-certreq", "-alias", name));
-        List<String> words = new ArrayList<>(List.of("-gencert", "-rfc", "-alias", "ca"));
-        words.addAll(List.of("-infile", request.toString(), "-validity", "2"));
-        words.addAll(List.of(options));
-        Files.write(Path.of(certificate(name)), keytool(words.toArray(String[]::new)));
-        KeyStore keys = KeyStore.getInstance("PKCS12");
-        try (InputStream in = Files.newInputStream(store)) {
-            keys.load(in, PASSWORD.toCharArray());
-        }
-        byte[] key = keys.getKey(name, PASSWORD.toCharArray()).getEncoded();
-        String lines = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(key);
-        Files.writeString(
-                Path.of(key(name)),
-                "-----BEGIN PRIVATE KEY-----\n" + lines + "\n-----END PRIVATE KEY-----\n");
+    private void sign(
+            String name,
+            String subject,
+            Instant notBefore,
+            GeneralName[] hosts,
+            Extension... extensions)
+            throws Exception {
+        KeyPair keys = generateKeys();
+        var builder = builder(new X500Name(subject), keys, notBefore);
+        builder.addExtension(
+                Extension.authorityKeyIdentifier,
+                false,
+                new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(issuerKeys.getPublic()));
+        builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(hosts));
+        for (Extension extension : extensions) builder.addExtension(extension);
+        writePem(Path.of(certificate(name)), "CERTIFICATE", signed(builder));
+        writePem(Path.of(key(name)), "PRIVATE KEY", keys.getPrivate().getEncoded());
     }
 
     String certificate(String name) {
@@ -134,38 +171,57 @@ final class Certificates {
 
     /** Trusts this authority and no other. */
     SSLContext trust() throws Exception {
+        TrustManagerFactory managers =
+                TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        managers.init(trustStore());
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(null, managers.getTrustManagers(), null);
+        return context;
+    }
+
+    private KeyStore trustStore() throws Exception {
         KeyStore trusted = KeyStore.getInstance("PKCS12");
         trusted.load(null, null);
         try (InputStream in = Files.newInputStream(authority())) {
             var certificate = CertificateFactory.getInstance("X.509").generateCertificate(in);
             trusted.setCertificateEntry("ca", certificate);
         }
-        TrustManagerFactory managers =
-                TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        managers.init(trusted);
-        SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, managers.getTrustManagers(), null);
-        return context;
+        return trusted;
     }
 
-    private void generate(String name, String subject, String... more) throws Exception {
-        List<String> words = new ArrayList<>();
-        words.addAll(List.of("-genkeypair", "-alias", name, "-dname", subject));
-        words.addAll(List.of("-keyalg", "EC", "-groupname", "secp256r1", "-validity", "2"));
-        words.addAll(List.of(more));
-        keytool(words.toArray(String[]::new));
+    private static X509v3CertificateBuilder builder(
+            X500Name subject, KeyPair keys, Instant notBefore) throws Exception {
+        return new JcaX509v3CertificateBuilder(
+                        ISSUER,
+                        BigInteger.valueOf(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE)),
+                        Date.from(notBefore),
+                        Date.from(notBefore.plus(VALIDITY)),
+                        subject,
+                        keys.getPublic())
+                .addExtension(
+                        Extension.subjectKeyIdentifier,
+                        false,
+                        new JcaX509ExtensionUtils().createSubjectKeyIdentifier(keys.getPublic()));
     }
 
-    private byte[] keytool(String... words) throws Exception {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
-        command.addAll(List.of(words));
-        command.addAll(List.of("-keystore", store.toString(), "-storetype", "PKCS12"));
-        command.addAll(List.of("-storepass", PASSWORD));
-        Path errors = folder.resolve("keytool.log");
-        Process process = new ProcessBuilder(command).redirectError(errors.toFile()).start();
-        byte[] output = process.getInputStream().readAllBytes();
-        if (process.waitFor() == 0) return output;
-        throw new IOException(command + ": " + new String(output) + Files.readString(errors));
+    private byte[] signed(X509v3CertificateBuilder builder) throws Exception {
+        var signer = new JcaContentSignerBuilder("SHA384withECDSA").build(issuerKeys.getPrivate());
+        return builder.build(signer).getEncoded();
+    }
+
+    private static KeyPair generateKeys() throws GeneralSecurityException {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+        generator.initialize(new ECGenParameterSpec("secp256r1"));
+        return generator.generateKeyPair();
+    }
+
+    private static GeneralName dnsName(String host) {
+        return new GeneralName(GeneralName.dNSName, host);
+    }
+
+    private static void writePem(Path file, String type, byte[] der) throws IOException {
+        try (var pem = new PemWriter(Files.newBufferedWriter(file))) {
+            pem.writeObject(new PemObject(type, der));
+        }
     }
 }

@@ -37,7 +37,10 @@ record Etcdctl(String version, Path executable) {
         command.addAll(List.of("--command-timeout=60s", "--dial-timeout=30s"));
         if (!format.equals("simple")) command.add("--write-out=" + format);
         command.addAll(words);
-        Exec.Outcome raw = Exec.run(command, environment(), stdin);
+        Exec.Outcome raw =
+                InProcessEtcdctl.supports(command)
+                        ? InProcessEtcdctl.run(command, environment(), stdin)
+                        : Exec.run(command, environment(), stdin);
         String out =
                 format.equals("protobuf") && raw.exit() == 0
                         ? decoded(words.getFirst(), raw.out()).orElse(raw.out())

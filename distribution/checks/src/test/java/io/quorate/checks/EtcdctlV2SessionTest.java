@@ -82,11 +82,17 @@ final class EtcdctlV2SessionTest {
     }
 
     private static Exec.Outcome run(Path tool, String endpoint, List<String> words, String stdin) {
-        // Where the tests run in the background, a shell has them and their children ignore SIGINT.
-        List<String> command =
-                new ArrayList<>(List.of("env", "--default-signal=INT", tool.toString()));
+        List<String> command = new ArrayList<>(List.of(tool.toString()));
         command.addAll(words);
-        Exec.Outcome outcome = Exec.run(command, environment(endpoint), stdin);
+        Exec.Outcome outcome;
+        if (InProcessEtcdctl.supports(command)) {
+            outcome = InProcessEtcdctl.run(command, environment(endpoint), stdin);
+        } else {
+            // Where the tests run in the background, a shell has them and their children ignore
+            // SIGINT.
+            command.addAll(0, List.of("env", "--default-signal=INT"));
+            outcome = Exec.run(command, environment(endpoint), stdin);
+        }
         return new Exec.Outcome(
                 outcome.exit(),
                 comparable(endpoint, outcome.out()),

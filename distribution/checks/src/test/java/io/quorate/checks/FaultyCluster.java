@@ -116,6 +116,7 @@ final class FaultyCluster implements AutoCloseable {
                         // So that members that come back get snapshots too.
                         "--snapshot-count=400");
         if (place.program.equals(Binaries.ours())) {
+            member.withProductionJit();
             member.also(
                     "--transport=" + transport,
                     "--storage-log=" + place.storage,

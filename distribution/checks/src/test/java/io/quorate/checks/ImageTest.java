@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The container image: read by skopeo, unpacked by umoci, and run by {@link Containers}. */
+@Tag("packaging")
 class ImageTest {
     @RegisterExtension static final Members FOLDERS = Members.perClass();
 

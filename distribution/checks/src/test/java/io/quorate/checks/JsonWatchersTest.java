@@ -106,6 +106,7 @@ final class JsonWatchersTest {
                                 "--cert-file=" + authority.certificate("server"),
                                 "--key-file=" + authority.key("server"),
                                 "--peer-auto-tls")
+                        .withProductionJit()
                         .with("QUORATE_JAVA_OPTS", "-Xmx320m")
                         .secure();
         member.start();

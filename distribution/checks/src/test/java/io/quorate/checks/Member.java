@@ -43,8 +43,15 @@ final class Member {
 
     private static final Set<Integer> PORTS = ConcurrentHashMap.newKeySet();
 
-    /** Two JVMs run these tests side by side; one has the odd ports, the other the even ones. */
+    /** Test JVMs run concurrently. Each uses the ports that equal its fork number modulo 8. */
     private static final int FORK = Integer.getInteger("quorate.fork", 1);
+
+    /**
+     * JVM options of our members. Most run for seconds, too short for C2 and its profiling to pay
+     * off. {@code -Dmember.jvm=} runs them with the launcher's options only.
+     */
+    private static final String JVM_OPTIONS =
+            System.getProperty("member.jvm", "-XX:TieredStopAtLevel=1");
 
     private static final int START_SECONDS = 120;
     private static final int STOP_SECONDS = 60;
@@ -55,6 +62,7 @@ final class Member {
     private final Path folder;
     private final List<String> flags;
     private boolean founderAlone = true;
+    private String jvmOptions = JVM_OPTIONS;
     private String scheme = "http";
     private final Map<String, String> environment = new HashMap<>();
     private final int clientPort = freePort();
@@ -79,6 +87,12 @@ final class Member {
     /** Asks for TLS at both of its addresses; the keys come by {@link #also}. */
     Member secure() {
         scheme = "https";
+        return this;
+    }
+
+    /** Keeps the launcher's JIT settings, for tests that put the member under sustained load. */
+    Member withProductionJit() {
+        jvmOptions = "";
         return this;
     }
 
@@ -133,6 +147,10 @@ final class Member {
         // A start script must take the JDK that the tests run on, not the machine's usual one.
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         builder.environment().putAll(environment);
+        if (!jvmOptions.isEmpty()) {
+            builder.environment()
+                    .merge("QUORATE_JAVA_OPTS", jvmOptions, (own, common) -> common + " " + own);
+        }
         try {
             Files.createDirectories(folder);
             process = builder.redirectErrorStream(true).directory(folder.toFile()).start();
@@ -357,7 +375,7 @@ final class Member {
      */
     static int freePort() {
         while (true) {
-            int port = 2 * ThreadLocalRandom.current().nextInt(7_500, 16_000) + FORK % 2;
+            int port = 8 * ThreadLocalRandom.current().nextInt(1_875, 4_000) + FORK % 8;
             if (PORTS.add(port) && isFree(port)) return port;
         }
     }

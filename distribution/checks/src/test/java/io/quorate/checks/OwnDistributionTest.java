@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.text.JsonReader;
 
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Set;
 
 /** {@code quorate-pack} of the tarball. {@link VendorGuideTest} has one with a foreign plugin. */
+@Tag("packaging")
 class OwnDistributionTest {
     private static final String PACK = "quorate-*/bin/quorate-pack own.yml --formats tarball\n";
 

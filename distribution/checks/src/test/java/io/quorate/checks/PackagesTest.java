@@ -14,6 +14,7 @@ import java.nio.file.Path;
  * The packages and the tarball with the runtime, opened by their own tools. {@code
  * src/test/sh/clean-debian.sh} installs the packages under a real systemd.
  */
+@Tag("packaging")
 class PackagesTest {
     @RegisterExtension final Members members = Members.perTest();
 

@@ -2,6 +2,7 @@ package io.quorate.checks;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -19,6 +20,7 @@ import java.util.stream.Collectors;
  * reactor, installs them, and runs a cluster on all three. It runs a part of each kit; {@code
  * -Dskeletons.kit='*'} runs all of them.
  */
+@Tag("packaging")
 class PluginGuidesTest {
     private static final Path SOURCES = Path.of(System.getProperty("quorate.base", ""));
     private static final String KIT =

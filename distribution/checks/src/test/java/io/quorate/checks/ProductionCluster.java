@@ -76,7 +76,7 @@ final class ProductionCluster implements AutoCloseable {
         this.certificates = certificates;
         this.cluster = new Cluster(processes, executable).secure();
         for (int i = 1; i <= size; i++) {
-            Member member = cluster.with("m" + i, flags).member("m" + i);
+            Member member = cluster.with("m" + i, flags).member("m" + i).withProductionJit();
             for (String prefix : List.of("--", "--peer-")) {
                 member.also(
                         prefix + "cert-file=" + certificates.certificate("member"),

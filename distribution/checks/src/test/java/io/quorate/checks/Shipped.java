@@ -24,7 +24,8 @@ final class Shipped {
                 .filter(line -> line.endsWith(end))
                 .map(line -> folder.resolve(line.split("  ")[1]))
                 .findFirst()
-                .orElseThrow(() -> new AssertionError("no *" + end + "; mvn verify makes it"));
+                .orElseThrow(() ->
+                        new AssertionError("no *" + end + "; mvn -Ppackaging verify builds it"));
     }
 
     /** Skips a test without these programs; where {@code CI} is set it fails. */

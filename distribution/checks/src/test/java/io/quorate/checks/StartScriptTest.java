@@ -50,7 +50,7 @@ final class StartScriptTest {
         // Every descendant inherits the marker, including one that detaches from its parent.
         String marker = UUID.randomUUID().toString();
         Map<String, String> environment = Map.of("MARKER", marker, "QUORATE_AOT", "");
-        Member member = members.create("fresh", home.resolve("bin/etcd"));
+        Member member = members.create("fresh", home.resolve("bin/etcd")).withProductionJit();
         environment.forEach(member::with);
         member.start();
 
@@ -148,6 +148,7 @@ final class StartScriptTest {
                                 Member.PATIENT,
                                 "--storage-log=" + backend,
                                 "--storage-state=" + backend)
+                        .withProductionJit()
                         .with("QUORATE_JAVA_OPTS", "-XX:MaxRAM=512m");
         member.start();
         ByteString value = ByteString.copyFrom(new byte[100_000]);

@@ -33,6 +33,7 @@ import java.util.stream.Stream;
  * an alias of the user's, so nothing is downloaded twice and nothing of ours gets there. {@code
  * -Dvendor.kit=RocksReopenTest} runs one group of the kit instead of all.
  */
+@Tag("packaging")
 class VendorGuideTest {
     static final Pattern COMMANDS =
             Pattern.compile("^```sh\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
@@ -183,6 +184,8 @@ class VendorGuideTest {
         alias(users, repository, "io");
         alias(users.resolve("io"), repository.resolve("io"), "quorate");
         install(repository, SOURCES.resolve("pom.xml"), "quorate");
+        Path bom = SOURCES.resolve("distribution/bom/target/pom.xml");
+        install(repository, bom, "quorate-distribution-bom");
         for (String module : INSTALLED) {
             String artifact = "quorate-" + module.replace('/', '-');
             install(repository, SOURCES.resolve(module).resolve("pom.xml"), artifact);

@@ -88,6 +88,7 @@ final class WatchStormTest {
                                 Member.PATIENT,
                                 "--snapshot-count=1000",
                                 "--watch-progress-notify-interval=100ms")
+                        .withProductionJit()
                         .with("QUORATE_JAVA_OPTS", "-Xmx128m");
         member.start();
         List<Thread> threads = follow(member);

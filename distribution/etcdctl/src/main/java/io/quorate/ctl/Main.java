@@ -20,15 +20,23 @@ public final class Main {
     /** Runs one command and ends the process with its exit code. */
     public static void main(String[] args) {
         NetworkDefaults.apply();
-        Terminal terminal = Terminal.ofProcess();
-        Map<String, String> environment = environment();
-        List<String> words = Program.words(args);
-        int code =
-                "2".equals(environment.get(API))
-                        ? EtcdctlV2.run(terminal, environment, words)
-                        : Etcdctl.program(terminal, environment).run(words);
+        int code = run(Terminal.ofProcess(), environment(), Program.words(args));
         ClientThreads.awaitEnd();
         Runtime.getRuntime().halt(code);
+    }
+
+    /**
+     * Runs one command in the current JVM and returns its exit code. Commands that handle signals
+     * or start child processes need a process of their own.
+     *
+     * @param environment the environment variables, with values as byte strings
+     * @param arguments the command line after the program name, as byte strings
+     */
+    public static int run(
+            Terminal terminal, Map<String, String> environment, List<String> arguments) {
+        return "2".equals(environment.get(API))
+                ? EtcdctlV2.run(terminal, environment, arguments)
+                : Etcdctl.program(terminal, environment).run(arguments);
     }
 
     /** The process's variables as byte strings. */

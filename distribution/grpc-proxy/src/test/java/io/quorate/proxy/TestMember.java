@@ -12,26 +12,19 @@ import io.quorate.api.listener.GrpcMount;
 import io.quorate.api.listener.Listener;
 import io.quorate.api.text.MemberUrl;
 import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.grpc.ServiceSettings;
 import io.quorate.engine.grpc.Services;
 import io.quorate.engine.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeConfig;
-import io.quorate.spi.plugin.Settings;
-import io.quorate.spi.storage.FileIo;
-import io.quorate.spi.storage.NioFileIo;
-import io.quorate.spi.storage.StorageEnv;
-import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -58,8 +51,8 @@ final class TestMember implements AutoCloseable {
                                 List.of("http://127.0.0.1:2379"),
                                 List.of("http://127.0.0.1:2380"),
                                 "t"),
-                        storage.openLog(new Env()),
-                        storage.openState(new Env()),
+                        storage.openLog(new InMemoryStorageEnv()),
+                        storage.openState(new InMemoryStorageEnv()),
                         new MetricRegistry(),
                         failure -> {
                             throw new AssertionError("the member failed", failure);
@@ -133,37 +126,6 @@ final class TestMember implements AutoCloseable {
     public void close() {
         doors.forEach(Door::close);
         node.close();
-    }
-
-    /** What a storage without files needs. */
-    private static final class Env implements StorageEnv {
-        @Override
-        public Path directory() {
-            throw new AssertionError("memory has no directory");
-        }
-
-        @Override
-        public FileIo io() {
-            return new NioFileIo();
-        }
-
-        @Override
-        public Settings settings() {
-            return new Settings("memory", Map.of());
-        }
-
-        @Override
-        public Executor background() {
-            return Runnable::run;
-        }
-
-        @Override
-        public void report(StorageException failure) {
-            throw new AssertionError("nothing may fail here", failure);
-        }
-
-        @Override
-        public void observe(Timing timing, long nanos) {}
     }
 
     /** An address of the member. */

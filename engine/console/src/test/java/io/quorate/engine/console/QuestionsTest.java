@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.text.Bytes;
 import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.state.AuthCommand;
 import io.quorate.engine.state.Caller;
 import io.quorate.engine.state.Command;
@@ -34,7 +35,7 @@ class QuestionsTest {
     private static final byte[] NONE = {};
 
     private final StateMachine state =
-            StateMachine.open(new MemoryStorageProvider().openState(new TestEnv()));
+            StateMachine.open(new MemoryStorageProvider().openState(new InMemoryStorageEnv()));
     private final TreeMap<String, String> model = new TreeMap<>();
     private long index;
 

@@ -11,6 +11,7 @@ import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.api.proto.health.HealthGrpc;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.calls.Oversight;
+import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeConfig;
@@ -54,8 +55,8 @@ final class TestServer implements AutoCloseable {
                 Node.start(
                         NodeConfig.single(
                                 "default", List.of(CLIENT_URL), List.of(PEER_URL), "etcd-cluster"),
-                        memory.openLog(new TestEnv()),
-                        memory.openState(new TestEnv()),
+                        memory.openLog(new InMemoryStorageEnv()),
+                        memory.openState(new InMemoryStorageEnv()),
                         metrics,
                         failure::complete);
         node.ready().orTimeout(60, TimeUnit.SECONDS).join();

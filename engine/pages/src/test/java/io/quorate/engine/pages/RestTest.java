@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.helidon.webserver.WebServer;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.metrics.Counter;
 import io.quorate.engine.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
@@ -620,8 +621,8 @@ class RestTest {
         Node started =
                 Node.start(
                         config,
-                        memory.openLog(new TestEnv()),
-                        memory.openState(new TestEnv()),
+                        memory.openLog(new InMemoryStorageEnv()),
+                        memory.openState(new InMemoryStorageEnv()),
                         metrics,
                         failure::complete);
         if (config.initialCluster().size() == 1) {

@@ -16,6 +16,9 @@ final class FreePorts {
     private static final int FIRST = 15_000;
     private static final int END = 32_000;
 
+    /** Test JVMs run concurrently. Each uses the ports that equal its fork number modulo 8. */
+    private static final int FORK = Integer.getInteger("quorate.fork", 1);
+
     private static final Set<Integer> GIVEN = ConcurrentHashMap.newKeySet();
 
     private FreePorts() {}
@@ -23,7 +26,7 @@ final class FreePorts {
     /** One that is free now, and that nobody in this process got before. */
     static int next() throws IOException {
         while (true) {
-            int port = ThreadLocalRandom.current().nextInt(FIRST, END);
+            int port = 8 * ThreadLocalRandom.current().nextInt(FIRST / 8, END / 8) + FORK % 8;
             if (GIVEN.add(port) && isFree(port)) return port;
         }
     }

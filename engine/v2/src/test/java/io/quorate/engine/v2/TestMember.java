@@ -9,6 +9,7 @@ import io.quorate.api.grpc.HttpRequest;
 import io.quorate.api.grpc.ReplyHead;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.calls.Oversight;
+import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeConfig;
@@ -47,8 +48,8 @@ final class TestMember implements AutoCloseable {
                                 List.of("http://127.0.0.1:2379"),
                                 List.of("http://127.0.0.1:2380"),
                                 "etcd-cluster"),
-                        storage.openLog(new TestEnv()),
-                        storage.openState(new TestEnv()),
+                        storage.openLog(new InMemoryStorageEnv()),
+                        storage.openState(new InMemoryStorageEnv()),
                         new MetricRegistry(),
                         new NodeListener() {
                             @Override
