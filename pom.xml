@@ -1235,7 +1235,7 @@
       </build>
     </profile>
     <profile>
-      <!-- What people who write plugins read in their editors: sources and Javadoc beside the jars (docs/HACKING.md). -->
+      <!-- What people who write plugins read in their editors: sources and Javadoc beside the jars (docs/CONTRIBUTING.md). -->
       <id>release</id>
       <build>
         <plugins>

@@ -1,2 +1,2 @@
-# Our own distribution: all modules, and etcd's defaults. `mvn package` makes it; docs/distribution.md has the keys.
+# Our own distribution: all modules, and etcd's defaults. `mvn package` makes it; docs/extending/custom-distribution.md has the keys.
 name: quorate

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A vendor's project: its own build, its own module, the server's published artifacts. docs/vendor-guide.md walks through it. -->
+<!-- A vendor's project: its own build, its own module, the server's published artifacts. docs/extending/storage-plugin.md walks through it. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Everything that {@code docs/performance.md} shows, ours beside etcd: results, charts, and the
+ * Everything that {@code docs/reference/performance.md} shows, ours beside etcd: results, charts, and the
  * page's tables. When there is less time than everything wants, windows and numbers of keys shrink
  * by the same factor; what comes late has fewer rounds, or is left out and named.
  */
@@ -95,7 +95,7 @@ final class AllRun {
         static Order parse(List<String> args, Path home) {
             Path ours = home.resolve("../tarball/target/quorate/bin/etcd").normalize();
             Optional<Path> etcd = Optional.empty();
-            Path results = home.resolve("../../docs/performance").normalize();
+            Path results = home.resolve("../../docs/reference/performance").normalize();
             Optional<Path> page = Optional.empty();
             Duration time = USUAL_TIME;
             Optional<Path> folder = Optional.empty();

@@ -93,15 +93,15 @@ public final class Main {
               --dir DIR           where data directories are made (the system's temporary folder)
               --json FILE         writes the results also as JSON
 
-            all measures what docs/performance.md shows, and makes its charts and tables
+            all measures what docs/reference/performance.md shows, and makes its charts and tables
               --etcd FILE         the program to compare with
               --ours FILE         (that of the unpacked tarball)
               --seconds N         about how long it may take (1500)
-              --out DIR           for results and charts (docs/performance)
-              --page FILE         whose tables are made anew (docs/performance.md)
+              --out DIR           for results and charts (docs/reference/performance)
+              --page FILE         whose tables are made anew (docs/reference/performance.md)
               --dir DIR           as above
             charts draws the results, report prints their tables
-              --from DIR          (docs/performance)
+              --from DIR          (docs/reference/performance)
               --into FILE         fills the page's places for tables instead of printing them
             jmh measures hot paths inside; see the README
 

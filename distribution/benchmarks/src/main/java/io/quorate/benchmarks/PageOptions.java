@@ -13,7 +13,7 @@ import java.util.Optional;
  */
 record PageOptions(Path from, Optional<Path> into) {
     static PageOptions parse(List<String> args, Path home) {
-        Path from = home.resolve("../../docs/performance").normalize();
+        Path from = home.resolve("../../docs/reference/performance").normalize();
         Optional<Path> into = Optional.empty();
         Iterator<String> rest = args.listIterator(1);
         while (rest.hasNext()) {

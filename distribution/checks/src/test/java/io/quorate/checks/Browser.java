@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 
 /** A Chromium without a window, used as a person uses it. Each step waits until it can be done. */
 final class Browser implements AutoCloseable {
-    /** Whether the pictures of {@code docs/console.md} are made anew. */
+    /** Whether the pictures of {@code docs/operations/console.md} are made anew. */
     static final boolean PICTURES = Boolean.getBoolean("quorate.console.pictures");
 
     private final ChromeDriver driver;
@@ -153,7 +153,7 @@ final class Browser implements AutoCloseable {
         if (!PICTURES) return this;
         Path folder =
                 Files.createDirectories(
-                        Path.of(System.getProperty("quorate.base"), "docs", "console"));
+                        Path.of(System.getProperty("quorate.base"), "docs/operations/console"));
         for (String scheme : List.of("dark", "light")) {
             driver.executeCdpCommand(
                     "Emulation.setEmulatedMedia",

@@ -391,7 +391,7 @@ final class ConsoleTest {
     @Order(Order.DEFAULT + 2)
     void maintenanceSaysFirstWhatItWillDo() throws IOException {
         begin("upkeep").click("Compaction…").type("dialog input", "12");
-        page.sees("drops all history before revision 12").picture("upkeep");
+        page.sees("drops all history before revision 12").picture("maintenance");
         run("get x --rev=11");
         page.click("Compact").sees("is gone").click("Close");
         assertTrue(ctl("get x --rev=11").err().contains("compacted"));
@@ -455,7 +455,7 @@ final class ConsoleTest {
         return (Long) page.eval("+document.querySelector('.chart').dataset.points");
     }
 
-    /** Prints the figures of {@code docs/console.md}; it judges none. */
+    /** Prints the figures of {@code docs/operations/console.md}; it judges none. */
     @Test
     @Order(Order.DEFAULT + 1)
     @EnabledIfSystemProperty(named = "quorate.console.keys", matches = ".+")

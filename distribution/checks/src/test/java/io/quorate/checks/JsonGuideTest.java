@@ -15,10 +15,10 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The examples of docs/json.md, typed in as they stand there, but for the port. */
+/** The examples of docs/reference/json-api.md, typed in as they stand there, but for the port. */
 @Timeout(120)
 final class JsonGuideTest {
-    private static final Path GUIDE = Path.of("../../docs/json.md");
+    private static final Path GUIDE = Path.of("../../docs/reference/json-api.md");
     private static final Pattern EXAMPLE =
             Pattern.compile("(?ms)^```sh\\n(.*?)^```\\n\\n```json\\n(.*?)^```$");
     private static final Pattern OWN =

@@ -66,7 +66,7 @@ class ModulesTest {
                 String.join("\n", arrows) + "\n",
                 "an arrow was added or removed; if that is meant, say why in the commit and change"
                         + " distribution/checks/src/test/resources/arrows.txt and"
-                        + " docs/architecture.md");
+                        + " docs/internals/architecture.md");
     }
 
     @Test
@@ -184,7 +184,7 @@ class ModulesTest {
         Exec.Outcome plugins = Exec.run(List.of(etcd, "plugins"), Map.of(), "");
         assertEquals(0, plugins.exit(), plugins::err);
         String shown = plugins.out().replaceAll("(?m)    /.*/lib/", "    …/lib/");
-        Path readme = Path.of(System.getProperty("quorate.base", ""), "README.md");
+        Path readme = Path.of(System.getProperty("quorate.base", ""), "docs/getting-started/quickstart.md");
         String page = Files.readString(readme);
         assertTrue(page.contains("/bin/etcd plugins\n" + shown + "```"), shown);
     }

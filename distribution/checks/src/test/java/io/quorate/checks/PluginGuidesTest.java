@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Does what {@code docs/plugin-guides.md} says, on free ports: builds the skeletons outside the
+ * Does what {@code docs/extending/plugin-templates.md} says, on free ports: builds the skeletons outside the
  * reactor, installs them, and runs a cluster on all three. It runs a part of each kit; {@code
  * -Dskeletons.kit='*'} runs all of them.
  */
@@ -56,7 +56,7 @@ class PluginGuidesTest {
     }
 
     private static String script() throws IOException {
-        String guide = Files.readString(SOURCES.resolve("docs/plugin-guides.md"));
+        String guide = Files.readString(SOURCES.resolve("docs/extending/plugin-templates.md"));
         String commands =
                 VendorGuideTest.COMMANDS
                         .matcher(guide)

@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
  */
 @Timeout(300)
 final class ReadmeClusterTest {
-    private static final Path README = Path.of("../../README.md");
+    private static final Path README = Path.of("../../docs/getting-started/local-cluster.md");
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\\n(.*?)^```$");
     private static final Pattern PORT = Pattern.compile("(127\\.0\\.0\\.1:)(\\d+)");
 
@@ -94,7 +94,7 @@ final class ReadmeClusterTest {
     /** The commands of the section, with free ports and the programs' places. */
     private List<String> blocks() throws IOException {
         String text = Files.readString(README);
-        int begin = text.indexOf("## A cluster of three");
+        int begin = text.indexOf("## Start the members");
         String section = text.substring(begin, text.indexOf("\n## ", begin));
         List<String> blocks = new ArrayList<>();
         Matcher block = BLOCK.matcher(section);

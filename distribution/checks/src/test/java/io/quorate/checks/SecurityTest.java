@@ -55,7 +55,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The security guarantees of docs/operations.md, on every API of real processes. */
+/** The security guarantees of docs/SECURITY.md, on every API of real processes. */
 @Timeout(300)
 final class SecurityTest {
     private static final int TIMEOUT_SECONDS = 60;

@@ -23,11 +23,11 @@ import java.util.regex.Pattern;
 
 /**
  * What manuals print for the v2 API, by curl and by the etcdctl of etcd 3.4: those of etcd, and
- * docs/v2.md.
+ * docs/reference/v2-api.md.
  */
 @Timeout(180)
 final class V2ManualsTest {
-    private static final Path GUIDE = Path.of("../../docs/v2.md");
+    private static final Path GUIDE = Path.of("../../docs/reference/v2-api.md");
     private static final Pattern EXAMPLES = Pattern.compile("(?ms)^```console\\n(.*?)^```$");
     private static final Pattern EXAMPLE = Pattern.compile("(?m)^\\$ (.*)\\n((?:(?!\\$ ).*\\n)*)");
 

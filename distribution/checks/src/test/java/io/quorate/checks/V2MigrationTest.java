@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 /** The data directory of a real etcd 3.4, with keys of both APIs, comes over to our server. */
 @Timeout(300)
 final class V2MigrationTest {
-    private static final Path GUIDE = Path.of("../../docs/migrate-v2.md");
+    private static final Path GUIDE = Path.of("../../docs/operations/migrate-v2-data.md");
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\\n(.*?)^```$");
     private static final Pattern COMMAND =
             Pattern.compile("\\\\\"(etcdutl snapshot restore [^\\\\]*)\\\\\"");

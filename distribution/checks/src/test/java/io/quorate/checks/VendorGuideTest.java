@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Does what {@code docs/vendor-guide.md} says in its numbered steps, command by command: builds the
+ * Does what {@code docs/extending/storage-plugin.md} says in its numbered steps, command by command: builds the
  * example plugin outside the reactor from installed artifacts, runs it through the kit, drops it
  * into the unpacked tarball, kills and restarts a member on it, moves its data, and packs a tarball
  * with it. Members of that tarball then give the same answers on the example as on ours, and
@@ -142,7 +142,7 @@ class VendorGuideTest {
     }
 
     private static String script() throws IOException {
-        String guide = Files.readString(SOURCES.resolve("docs/vendor-guide.md"));
+        String guide = Files.readString(SOURCES.resolve("docs/extending/storage-plugin.md"));
         return "set -eu\n"
                 + "trap '[ -z \"${member-}\" ] || kill -9 $member 2>/dev/null || true' EXIT\n"
                 + COMMANDS.matcher(guide)

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * The tables of {@code docs/configuration.md} are made from the table of flags. After a change of
+ * The tables of {@code docs/reference/flags.md} are made from the table of flags. After a change of
  * the flags, {@code -Dquorate.write.docs=true} writes them anew.
  */
 class ConfigurationManualTest {
@@ -53,9 +53,9 @@ class ConfigurationManualTest {
 
     private static Path manual() {
         Path folder = Path.of("").toAbsolutePath();
-        while (!java.nio.file.Files.exists(folder.resolve("docs/configuration.md"))) {
+        while (!java.nio.file.Files.exists(folder.resolve("docs/reference/flags.md"))) {
             folder = folder.getParent();
         }
-        return folder.resolve("docs/configuration.md");
+        return folder.resolve("docs/reference/flags.md");
     }
 }

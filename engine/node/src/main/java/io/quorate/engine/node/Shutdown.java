@@ -99,7 +99,7 @@ final class Shutdown {
             case StorageException.Corruption e
                     when e.getCause() instanceof UnknownEffectException ->
                     "this member stops before an entry whose effect on the others it does not know;"
-                            + " its data is sound; see \"When a member stops\" in docs/migrate.md";
+                            + " its data is sound; see \"When a member stops\" in docs/operations/migrate-from-etcd.md";
             case StorageException.Corruption e ->
                     "durable data is not what was written; restore this member from a backup, or"
                             + " remove it from the cluster and add it anew";

@@ -26,7 +26,7 @@ import java.util.concurrent.CountDownLatch;
 
 /**
  * A defragmentation stops nobody. In etcd a member answers no call until it has rewritten its file;
- * docs/performance.md has the longest put of both.
+ * docs/reference/performance.md has the longest put of both.
  */
 @Timeout(120)
 final class DefragmentationTest {

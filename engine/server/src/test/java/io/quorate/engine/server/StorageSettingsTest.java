@@ -45,8 +45,8 @@ class StorageSettingsTest {
                         settings(plugin.provider(), part, plugin.name() + "." + name(part) + "."));
             }
         }
-        String page = Files.readString(ROOT.resolve("docs/configuration.md"));
-        String section = between(page, "### Settings of the storage plugins", "\n## ");
+        String page = Files.readString(ROOT.resolve("docs/reference/configuration.md"));
+        String section = between(page, "## Storage settings", "\n## ");
         assertEquals(code, rows(section));
     }
 

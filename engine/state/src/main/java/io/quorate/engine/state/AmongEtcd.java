@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 
 /**
  * What a member does differently so that a command has the same effect on it and on members of
- * etcd's own. The table is in docs/migrate.md.
+ * etcd's own. The table is in docs/reference/mixed-clusters.md.
  */
 public final class AmongEtcd {
     /** Go sorts up to so many permissions by insertion, which keeps equal keys in their order. */
