@@ -50,7 +50,8 @@ public final class Compatibility {
         Path page = base.resolve("docs/reference/compatibility.md");
         Map<String, Feature> features = readFeatures(base.resolve("docs/reference/features.tsv"));
         Map<String, TreeSet<String>> tests = testsByFeature(base);
-        List<String> unknown = tests.keySet().stream().filter(id -> !features.containsKey(id)).toList();
+        List<String> unknown =
+                tests.keySet().stream().filter(id -> !features.containsKey(id)).toList();
         if (!unknown.isEmpty()) {
             System.err.println("test IDs missing from docs/reference/features.tsv: " + unknown);
             System.exit(1);

@@ -1,43 +1,43 @@
-// Calls to the member. The token is in this variable and nowhere else: not in a cookie, a storage or a URL.
+// Requests to the member. The auth token is held only in this variable, never in a cookie, web storage or a URL.
 let token = '';
-let refusal = null;
-let loggedOut = () => {};
+let authError = null;
+let logoutListener = () => {};
 
-// The v3 API gives these the status 400, yet only a new login helps.
+// The v3 API returns these errors with status 400, but they require a new login.
 const NEEDS_LOGIN = /user name is empty|revision of auth store is old/;
 
 async function post(path, body, signal) {
-  // Screens go on asking behind the login, and each refusal would stand in the audit log.
-  if (refusal && path !== 'v3/auth/authenticate') throw refusal;
-  const shown = token;
+  // Screens keep polling behind the login form. Fail locally, so that the audit log is not filled with rejected requests.
+  if (authError && path !== 'v3/auth/authenticate') throw authError;
+  const sentToken = token;
   const headers = { 'X-Quorate-Console': '1', ...(token && { Authorization: token }) };
   const response = await fetch(path, { method: 'POST', headers, body: JSON.stringify(body), signal }).catch(() => {
-    throw new Error('The member does not answer. See that it runs, or open the console of another member.');
+    throw new Error('Cannot reach the member. Check that it is running, or open the console of another member.');
   });
   if (response.ok) return response;
-  const answer = await response.json().catch(() => ({ message: `The member answered ${response.status}.` }));
-  const error = Object.assign(new Error(answer.message ?? answer.error?.message), { status: response.status });
-  if (shown === token && (error.status === 401 || NEEDS_LOGIN.test(error.message))) {
+  const details = await response.json().catch(() => ({ message: `The member returned HTTP status ${response.status}.` }));
+  const error = Object.assign(new Error(details.message ?? details.error?.message), { status: response.status });
+  if (sentToken === token && (error.status === 401 || NEEDS_LOGIN.test(error.message))) {
     token = '';
-    refusal = error;
-    loggedOut();
+    authError = error;
+    logoutListener();
   }
   throw error;
 }
 
-/** Asks one of the console's own questions, which only read. */
-export const ask = async (question, body = {}, signal) => (await post(`ask/${question}`, body, signal)).json();
+/** Sends one of the console's read-only queries. */
+export const query = async (name, body = {}, signal) => (await post(`ask/${name}`, body, signal)).json();
 
-/** Makes a call of etcd's JSON API. */
-export const call = async (path, body = {}, signal) => (await post(`v3/${path}`, body, signal)).json();
+/** Calls a unary RPC through etcd's JSON API. */
+export const rpc = async (path, body = {}, signal) => (await post(`v3/${path}`, body, signal)).json();
 
-/** Yields the answers of a call of etcd's JSON API that has many. */
+/** Calls a server-streaming RPC through etcd's JSON API and yields its responses. */
 export async function* stream(path, body, signal) {
   const reader = (await post(`v3/${path}`, body, signal)).body.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = '';
-  for (let part = await reader.read(); !part.done; part = await reader.read()) {
-    const lines = (rest + part.value).split('\n');
-    rest = lines.pop();
+  let partialLine = '';
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+    const lines = (partialLine + chunk.value).split('\n');
+    partialLine = lines.pop();
     for (const line of lines) {
       const { result, error } = JSON.parse(line);
       if (error) throw new Error(error.message);
@@ -47,10 +47,10 @@ export async function* stream(path, body, signal) {
 }
 
 export async function logIn(name, password) {
-  token = (await call('auth/authenticate', { name, password })).token;
-  refusal = null;
+  token = (await rpc('auth/authenticate', { name, password })).token;
+  authError = null;
 }
 
-export function whenLoggedOut(listener) {
-  loggedOut = listener;
+export function onLogout(listener) {
+  logoutListener = listener;
 }

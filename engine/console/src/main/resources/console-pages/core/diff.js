@@ -1,10 +1,10 @@
-// Differences of two texts by lines, from their longest common subsequence.
+// A line-based diff, computed from the longest common subsequence.
 const CELLS_MAX = 4_000_000;
 const CONTEXT = 4;
 
-const marked = (kind, lines) => lines.map(text => ({ kind, text }));
+const asLines = (kind, lines) => lines.map(text => ({ kind, text }));
 
-/** Lines as {kind, text}: same, removed, added, and a gap for a long run of the same. */
+/** Returns lines as {kind, text}. The kind is 'same', 'removed', 'added', or 'gap' for omitted unchanged lines. */
 export function diff(before, after) {
   const [a, b] = [before, after].map(text => (text ? text.split('\n') : []));
   const shorter = Math.min(a.length, b.length);
@@ -13,11 +13,11 @@ export function diff(before, after) {
   while (head < shorter && a[head] === b[head]) head++;
   while (head + tail < shorter && a.at(-1 - tail) === b.at(-1 - tail)) tail++;
   const middle = align(a.slice(head, a.length - tail), b.slice(head, b.length - tail));
-  return fold([...marked('same', a.slice(0, head)), ...middle, ...marked('same', a.slice(a.length - tail))]);
+  return collapseUnchanged([...asLines('same', a.slice(0, head)), ...middle, ...asLines('same', a.slice(a.length - tail))]);
 }
 
 function align(a, b) {
-  if (a.length * b.length > CELLS_MAX) return [...marked('removed', a), ...marked('added', b)];
+  if (a.length * b.length > CELLS_MAX) return [...asLines('removed', a), ...asLines('added', b)];
   const common = Array.from({ length: a.length + 1 }, () => new Uint16Array(b.length + 1));
   for (let i = a.length - 1; i >= 0; i--) {
     for (let j = b.length - 1; j >= 0; j--) {
@@ -38,7 +38,7 @@ function align(a, b) {
   return lines;
 }
 
-function fold(lines) {
-  const near = i => lines.slice(Math.max(0, i - CONTEXT), i + CONTEXT + 1).some(line => line.kind !== 'same');
-  return lines.flatMap((line, i) => (near(i) ? [line] : i === 0 || near(i - 1) ? marked('gap', ['… unchanged']) : []));
+function collapseUnchanged(lines) {
+  const isNearChange = i => lines.slice(Math.max(0, i - CONTEXT), i + CONTEXT + 1).some(line => line.kind !== 'same');
+  return lines.flatMap((line, i) => (isNearChange(i) ? [line] : i === 0 || isNearChange(i - 1) ? asLines('gap', ['… unchanged']) : []));
 }

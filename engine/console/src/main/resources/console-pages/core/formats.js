@@ -1,11 +1,11 @@
-// The forms in which a value can be read. Each gives a text, or null for a value that is not of that form.
+// Display formats for values. Each returns a string, or null if the value is not in that format.
 import { kubernetes } from './kubernetes.js';
 import { hex, toText } from './text.js';
 
 const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:]+/g;
 const INDENT_MAX = 32;
 
-/** Indents token by token: parsing and printing would round large numbers and reorder names. */
+/** Indents JSON token by token. Parsing and serializing it would round large numbers and reorder properties. */
 function json(bytes) {
   const text = toText(bytes) ?? '';
   if (!/^\s*[{[]/.test(text)) return null;
@@ -27,7 +27,7 @@ export const toHex = bytes => Array.from(bytes, hex).join(' ');
 
 export function fromHex(text) {
   const digits = text.replace(/\s/g, '');
-  if (digits.length % 2 || /[^\da-f]/i.test(digits)) throw new Error('Write each byte as two hex digits, such as 0a ff.');
+  if (digits.length % 2 || /[^\da-f]/i.test(digits)) throw new Error('Enter each byte as two hex digits, such as 0a ff.');
   return digits.replace(/../g, pair => String.fromCharCode(parseInt(pair, 16)));
 }
 
@@ -38,6 +38,6 @@ function hexDump(bytes) {
 
 export const FORMATS = { Kubernetes: kubernetes, JSON: json, Text: toText, Hex: hexDump };
 
-/** The names of the forms that all of some values have, the most telling first. */
+/** Returns the names of the formats that can display all of the values, most specific first. */
 export const formatsOf = (...values) =>
   Object.keys(FORMATS).filter(name => name === 'Hex' || values.every(value => FORMATS[name](value) !== null));

@@ -1,15 +1,15 @@
-// Objects as a kube-apiserver stores them: "k8s\0" and protobuf. A field whose name is not known here is shown by its number.
-import { show, toText } from './text.js';
+// Decodes objects stored by kube-apiserver: the prefix "k8s\0", then protobuf. Unknown fields are shown by number.
+import { escapeBytes, toText } from './text.js';
 
 const MAGIC = 'k8s\0';
 const DEPTH_MAX = 16;
 
-/** The fields of a message as [number, value], a BigInt or bytes. It throws for what is no message. */
+/** Returns the fields of a protobuf message as [number, value] pairs; a value is a BigInt or a byte string. Throws if malformed. */
 function fields(bytes) {
-  let at = 0;
+  let offset = 0;
   const take = length => {
-    if (length < 0 || at + length > bytes.length) throw new RangeError('the message ends early');
-    return bytes.slice(at, (at += length));
+    if (length < 0 || offset + length > bytes.length) throw new RangeError('truncated message');
+    return bytes.slice(offset, (offset += length));
   };
   const varint = () => {
     for (let value = 0n, shift = 0n; shift < 70n; shift += 7n) {
@@ -17,53 +17,53 @@ function fields(bytes) {
       value |= BigInt(byte & 127) << shift;
       if (byte < 128) return BigInt.asIntN(64, value);
     }
-    throw new RangeError('a number is too long');
+    throw new RangeError('varint is too long');
   };
   const readers = { 0: varint, 1: () => take(8), 2: () => take(Number(varint())), 5: () => take(4) };
   const all = [];
-  while (at < bytes.length) {
+  while (offset < bytes.length) {
     const tag = Number(varint());
-    if (tag < 8 || !readers[tag & 7]) throw new RangeError('no field begins so');
+    if (tag < 8 || !readers[tag & 7]) throw new RangeError('invalid field tag');
     all.push([tag >> 3, readers[tag & 7]()]);
   }
   return all;
 }
 
-// A reader makes something for JSON of a field's value, and of what earlier fields of the same number gave.
-const first = (bytes, wanted) => fields(bytes).find(([number]) => number === wanted)?.[1] ?? '';
-const plain = value => (typeof value === 'bigint' ? Number(value) : (toText(value) ?? show(value)));
-const time = bytes => new Date(Number(first(bytes, 1)) * 1000).toISOString();
-const map = (bytes, earlier) => Object.assign(earlier ?? Object.create(null), { [plain(first(bytes, 1))]: plain(first(bytes, 2)) });
-const list = read => (bytes, earlier = []) => {
-  earlier.push(read(bytes));
-  return earlier;
+// A reader converts a field value to JSON. Its second argument is its result for previous occurrences of a repeated field.
+const firstField = (bytes, fieldNumber) => fields(bytes).find(([number]) => number === fieldNumber)?.[1] ?? '';
+const scalar = value => (typeof value === 'bigint' ? Number(value) : (toText(value) ?? escapeBytes(value)));
+const time = bytes => new Date(Number(firstField(bytes, 1)) * 1000).toISOString();
+const map = (bytes, previous) => Object.assign(previous ?? Object.create(null), { [scalar(firstField(bytes, 1))]: scalar(firstField(bytes, 2)) });
+const list = read => (bytes, previous = []) => {
+  previous.push(read(bytes));
+  return previous;
 };
 
 const message = (schema, depth = 0) => bytes => {
   const object = {};
   for (const [number, value] of fields(bytes)) {
-    const [name, read = plain] = schema[number] ?? [`#${number}`, list(unknown => guess(unknown, depth))];
+    const [name, read = scalar] = schema[number] ?? [`#${number}`, list(unknown => decodeUnknown(unknown, depth))];
     if (value !== '') object[name] = read(value, object[name]);
   }
   for (const name in object) if (name.startsWith('#') && object[name].length === 1) object[name] = object[name][0];
   return object;
 };
 
-function guess(value, depth) {
+function decodeUnknown(value, depth) {
   try {
-    return depth < DEPTH_MAX && /[\0-\x1f]/.test(value) ? message({}, depth + 1)(value) : plain(value);
+    return depth < DEPTH_MAX && /[\0-\x1f]/.test(value) ? message({}, depth + 1)(value) : scalar(value);
   } catch {
-    return plain(value);
+    return scalar(value);
   }
 }
 
 const metadata = message({
   1: ['name'], 2: ['generateName'], 3: ['namespace'], 5: ['uid'], 7: ['generation'], 8: ['creationTimestamp', time],
-  9: ['deletionTimestamp', time], 11: ['labels', map], 12: ['annotations', map], 14: ['finalizers', list(plain)],
+  9: ['deletionTimestamp', time], 11: ['labels', map], 12: ['annotations', map], 14: ['finalizers', list(scalar)],
   13: ['ownerReferences', list(message({ 1: ['kind'], 3: ['name'], 4: ['uid'], 5: ['apiVersion'] }))],
   17: ['managedFields', list(message({ 1: ['manager'], 2: ['operation'], 3: ['apiVersion'], 4: ['time', time] }))],
 });
-const container = message({ 1: ['name'], 2: ['image'], 3: ['command', list(plain)], 4: ['args', list(plain)] });
+const container = message({ 1: ['name'], 2: ['image'], 3: ['command', list(scalar)], 4: ['args', list(scalar)] });
 const KINDS = {
   ConfigMap: { 2: ['data', map], 3: ['binaryData', map] },
   Secret: { 2: ['data', map], 3: ['type'] },
@@ -76,13 +76,13 @@ const KINDS = {
   },
 };
 
-/** The object as JSON; null for bytes that are none. */
+/** Returns the object as JSON, or null if the bytes are not a Kubernetes object. */
 export function kubernetes(bytes) {
   if (!bytes.startsWith(MAGIC)) return null;
   try {
     const envelope = bytes.slice(MAGIC.length);
-    const type = message({ 1: ['apiVersion'], 2: ['kind'] })(first(envelope, 1));
-    const object = message({ 1: ['metadata', metadata], ...KINDS[type.kind] })(first(envelope, 2));
+    const type = message({ 1: ['apiVersion'], 2: ['kind'] })(firstField(envelope, 1));
+    const object = message({ 1: ['metadata', metadata], ...KINDS[type.kind] })(firstField(envelope, 2));
     return JSON.stringify({ ...type, ...object }, null, 2);
   } catch {
     return null;

@@ -1,4 +1,4 @@
-// Bytes and numbers for people. Keys and values are "bytes" everywhere: strings with one character for each byte, as atob makes them.
+// Formatting of bytes and numbers. Keys and values are byte strings with one character per byte, as returned by atob.
 const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const NUMBERS = new Intl.NumberFormat('en');
 const ROUNDED = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 });
@@ -12,7 +12,7 @@ export function toArray(bytes) {
   return array;
 }
 
-/** The text of bytes; null when they are not UTF-8, or have control characters. */
+/** Decodes a byte string. Returns null if it is not valid UTF-8 or contains control characters. */
 export function toText(bytes) {
   try {
     return /[\0-\x08\x0e-\x1f]/.test(bytes) ? null : UTF8.decode(toArray(bytes));
@@ -21,14 +21,14 @@ export function toText(bytes) {
   }
 }
 
-/** Any bytes in one line. What is invisible, or would turn the text around, is spelled out. */
-export function show(bytes) {
+/** Formats a byte string on one line, escaping invisible and bidirectional control characters. */
+export function escapeBytes(bytes) {
   const text = toText(bytes);
   if (text === null) return bytes.replace(/[^ -~]/g, c => `\\x${hex(c)}`);
   return text.replaceAll('\n', '\\n').replace(/\p{C}/gu, c => `\\u{${hex(c)}}`);
 }
 
-/** The range end of all keys with a prefix. */
+/** Returns the range end that selects all keys with the prefix. */
 export function prefixEnd(prefix) {
   const stem = prefix.replace(/\xff+$/, '');
   return stem ? stem.slice(0, -1) + String.fromCharCode(stem.charCodeAt(stem.length - 1) + 1) : '\0';
@@ -36,7 +36,7 @@ export function prefixEnd(prefix) {
 
 export const number = n => NUMBERS.format(n);
 export const rounded = n => ROUNDED.format(n);
-export const counted = (n, noun) => `${number(n)} ${noun}${n === 1 ? '' : 's'}`;
+export const pluralize = (n, noun) => `${number(n)} ${noun}${n === 1 ? '' : 's'}`;
 export const timeOfDay = date => date.toTimeString().slice(0, 8);
 
 export function size(bytes) {

@@ -1,7 +1,7 @@
-// Squarified treemaps, after Bruls, Huizing and van Wijk: a row takes items for as long as that makes them more like squares.
+// Squarified treemap layout (Bruls, Huizing and van Wijk): items are added to a row while that improves its worst aspect ratio.
 const sum = weights => weights.reduce((a, b) => a + b, 0);
 
-/** A box {x, y, width, height} for each weight; the weights are positive, the largest first. */
+/** Returns a box {x, y, width, height} for each weight. The weights must be positive and in descending order. */
 export function treemap(weights, { x, y, width, height }) {
   if (!weights.length) return [];
   const side = Math.min(width, height);

@@ -1,45 +1,45 @@
-import { ABSENT, swap } from '../core/store.js';
+import { ABSENT, compareAndSwap } from '../core/store.js';
 import { fromText } from '../core/text.js';
-import { go, html, useState } from '../core/view.js';
-import { Choice, Confirm, Empty, Heading } from '../parts/basics.js';
-import { Key } from '../parts/key.js';
-import { arrowKeys, Hits, Tree } from '../parts/tree.js';
+import { html, navigate, useState } from '../core/hooks.js';
+import { Confirm, Empty, Heading, SegmentedControl } from '../components/common.js';
+import { Key } from '../components/key.js';
+import { handleArrowKeys, SearchResults, Tree } from '../components/tree.js';
 
-export default function Keys({ subject }) {
+export default function Keys({ keyOrPrefix }) {
   const [text, setText] = useState('');
-  const [scope, setScope] = useState('Names');
+  const [scope, setScope] = useState('Keys');
   const [creating, setCreating] = useState(false);
-  const [stamp, setStamp] = useState();
-  const refresh = () => setStamp({});
+  const [reloadKey, setReloadKey] = useState();
+  const refresh = () => setReloadKey({});
   const create = async form => {
     const name = fromText(form.key.value);
-    await swap(name, ABSENT, fromText(form.value.value));
-    go('keys', name);
+    await compareAndSwap(name, ABSENT, fromText(form.value.value));
+    navigate('keys', name);
     refresh();
   };
   return html`
-    <${Heading} title="Keys" about="Every change is made only if the key is still as you see it.">
+    <${Heading} title="Keys" description="Browse and edit keys. A change is saved only if the key has not been modified since it was loaded.">
       <button onClick=${refresh}>Refresh</button>
       <button onClick=${() => setCreating(true)}>New key…</button>
     <//>
     <div class="split">
-      <section class="card finder" onKeyDown=${arrowKeys}>
+      <section class="card key-browser" onKeyDown=${handleArrowKeys}>
         <input type="search" aria-label="Search" placeholder="Search all keys" value=${text} onInput=${e => setText(e.target.value)} />
-        ${text && html`<${Choice} label="Search in" options=${['Names', 'Names and values']} value=${scope} onChange=${setScope} />`}
+        ${text && html`<${SegmentedControl} label="Search in" options=${['Keys', 'Keys and values']} value=${scope} onChange=${setScope} />`}
         <div class="scroll tree" key="${scope}:${text}">
           ${text
-            ? html`<${Hits} text=${text} values=${scope !== 'Names'} chosen=${subject} />`
-            : html`<${Tree} prefix="" chosen=${subject} stamp=${stamp} />`}
+            ? html`<${SearchResults} text=${text} values=${scope !== 'Keys'} selected=${keyOrPrefix} />`
+            : html`<${Tree} prefix="" selected=${keyOrPrefix} reloadKey=${reloadKey} />`}
         </div>
       </section>
       <div class="stack">
-        ${subject
-          ? html`<${Key} key=${subject} name=${subject} stamp=${stamp} onChange=${refresh} />`
-          : html`<div class="card"><${Empty}>Choose a key. <kbd>/</kbd> searches, and the arrow keys walk the tree.<//></div>`}
+        ${keyOrPrefix
+          ? html`<${Key} key=${keyOrPrefix} name=${keyOrPrefix} reloadKey=${reloadKey} onChange=${refresh} />`
+          : html`<div class="card"><${Empty}>Select a key. Press <kbd>/</kbd> to search, or use the arrow keys to navigate.<//></div>`}
       </div>
     </div>
     ${creating && html`
-      <${Confirm} title="New key" verb="Create" action=${create} onClose=${() => setCreating(false)}>
+      <${Confirm} title="New key" confirmLabel="Create" action=${create} onClose=${() => setCreating(false)}>
         <label>Key<input name="key" class="mono" required /></label>
         <label>Value<textarea name="value" rows="6" /></label>
       <//>`}`;

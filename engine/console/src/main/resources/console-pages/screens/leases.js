@@ -1,45 +1,45 @@
-import { ask } from '../core/api.js';
-import { duration, number, show } from '../core/text.js';
-import { html, link, useAnswer, useState } from '../core/view.js';
-import { Badge, Card, Empty, Heading, KeyLink, Loaded, Meter, Table } from '../parts/basics.js';
+import { query } from '../core/api.js';
+import { duration, escapeBytes, number } from '../core/text.js';
+import { html, link, useQuery, useState } from '../core/hooks.js';
+import { Badge, Card, Empty, Heading, KeyLink, Meter, QueryResult, Table } from '../components/common.js';
 
-const EVERY_MILLIS = 3000;
+const POLL_MILLIS = 3000;
 
 export default function Leases() {
-  const queues = useAnswer(signal => ask('queues', {}, signal), [], EVERY_MILLIS);
+  const queues = useQuery(signal => query('queues', {}, signal), [], POLL_MILLIS);
   return html`
-    <${Heading} title="Leases & locks" about="Who holds each lock and election, who waits, and how long their leases last." />
-    <${Loaded} answer=${queues}>${({ rows, complete }) => html`
-      ${!complete && html`<p class="note warn">There are too many leases to look through. Some locks may be missing here.</p>`}
+    <${Heading} title="Leases & locks" description="Lock holders, election leaders, waiters and lease TTLs." />
+    <${QueryResult} result=${queues}>${({ rows, complete }) => html`
+      ${!complete && html`<p class="note warn">There are too many leases to scan. Some locks may not be shown.</p>`}
       ${rows.length
-        ? html`<div class="grid two">${rows.map(queue => html`<${Queue} ...${queue} name=${atob(queue.key).slice(0, -1)} />`)}</div>`
-        : html`<div class="card"><${Empty}>No lock or election was found.<//></div>`}`}
+        ? html`<div class="grid two">${rows.map(queue => html`<${LockQueue} ...${queue} name=${atob(queue.key).slice(0, -1)} />`)}</div>`
+        : html`<div class="card"><${Empty}>No locks or elections found.<//></div>`}`}
     <//>
     <${LeaseTable} />`;
 }
 
-function Queue({ name, length, first }) {
-  const election = first.some(place => place.value);
-  const rows = first.map((place, i) => [
-    i ? html`<${Badge}>waits<//>` : html`<${Badge} tone="good">${election ? 'leads' : 'holds'}<//>`,
-    html`<a class="mono" href=${link('keys', atob(place.key))}>${show(atob(place.value)) || `lease ${place.lease}`}</a>`,
-    html`<small>since revision ${number(place.since)}</small>`,
+function LockQueue({ name, length, first }) {
+  const election = first.some(entry => entry.value);
+  const rows = first.map((entry, i) => [
+    i ? html`<${Badge}>waiting<//>` : html`<${Badge} tone="good">${election ? 'leader' : 'holder'}<//>`,
+    html`<a class="mono" href=${link('keys', atob(entry.key))}>${escapeBytes(atob(entry.value)) || `lease ${entry.lease}`}</a>`,
+    html`<small>since revision ${number(entry.since)}</small>`,
   ]);
   const summary = html`<small>${election ? 'election' : 'lock'} · ${number(length - 1)} waiting</small>`;
-  return html`<${Card} title=${html`<span class="mono">${show(name)}</span>`} aside=${summary}><${Table} rows=${rows} /><//>`;
+  return html`<${Card} title=${html`<span class="mono">${escapeBytes(name)}</span>`} aside=${summary}><${Table} rows=${rows} /><//>`;
 }
 
 function LeaseTable() {
-  const [starts, setStarts] = useState([0]);
-  const load = async signal => ({ ...(await ask('leases', { from: starts.at(-1) }, signal)), at: performance.now() });
-  const answer = useAnswer(load, [starts], EVERY_MILLIS);
-  const { data: now = 0 } = useAnswer(async () => performance.now(), [], 500);
+  const [pageStarts, setPageStarts] = useState([0]);
+  const load = async signal => ({ ...(await query('leases', { from: pageStarts.at(-1) }, signal)), at: performance.now() });
+  const result = useQuery(load, [pageStarts], POLL_MILLIS);
+  const { data: now = 0 } = useQuery(async () => performance.now(), [], 500);
   const row = ({ id, granted, left, keys, firstKeys }) => {
-    const seconds = Math.max(0, left - Math.floor(Math.max(0, now - answer.data.at) / 1000));
+    const seconds = Math.max(0, left - Math.floor(Math.max(0, now - result.data.at) / 1000));
     return [
       html`<code>${id}</code>`,
       duration(seconds),
-      html`<${Meter} share=${seconds / granted} />`,
+      html`<${Meter} ratio=${seconds / granted} />`,
       duration(granted),
       html`
         ${firstKeys.map(key => html`<div><${KeyLink} name=${atob(key)} /></div>`)}
@@ -47,12 +47,12 @@ function LeaseTable() {
     ];
   };
   const pager = html`
-    ${starts.length > 1 && html`<button onClick=${() => setStarts(starts.slice(0, -1))}>Previous</button>`}
-    ${answer.data?.next > 0 && html`<button onClick=${() => setStarts([...starts, answer.data.next])}>Next</button>`}`;
+    ${pageStarts.length > 1 && html`<button onClick=${() => setPageStarts(pageStarts.slice(0, -1))}>Previous</button>`}
+    ${result.data?.next > 0 && html`<button onClick=${() => setPageStarts([...pageStarts, result.data.next])}>Next</button>`}`;
   return html`
     <${Card} title="Leases" aside=${pager}>
-      <${Loaded} answer=${answer}>
-        ${({ rows }) => html`<${Table} columns=${['Id', 'Left', '', 'Granted', 'Keys']} rows=${rows.map(row)} empty="No leases to show." />`}
+      <${QueryResult} result=${result}>
+        ${({ rows }) => html`<${Table} columns=${['ID', 'Remaining TTL', '', 'Granted TTL', 'Keys']} rows=${rows.map(row)} empty="No leases to show." />`}
       <//>
     <//>`;
 }

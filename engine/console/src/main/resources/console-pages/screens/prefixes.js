@@ -1,55 +1,55 @@
-import { ask } from '../core/api.js';
-import { counted, number, show, size } from '../core/text.js';
+import { query } from '../core/api.js';
+import { escapeBytes, number, pluralize, size } from '../core/text.js';
 import { treemap } from '../core/treemap.js';
-import { html, link, useAnswer, useState } from '../core/view.js';
-import { Card, Choice, Heading, Loaded, Meter, Table } from '../parts/basics.js';
+import { html, link, useQuery, useState } from '../core/hooks.js';
+import { Card, Heading, Meter, QueryResult, SegmentedControl, Table } from '../components/common.js';
 
-const MEASURES = {
-  Bytes: { question: 'large', by: 'bytes', noun: 'key', about: 'Names and current values. A size with ≈ comes from a sample.' },
-  Keys: { question: 'large', by: 'count', noun: 'key', about: 'The number of keys, counted exactly.' },
-  Busy: { question: 'busy', by: 'count', noun: 'change', everyMillis: 3000, about: 'Where the newest changes went, of up to 10,000.' },
+const METRICS = {
+  Bytes: { endpoint: 'large', by: 'bytes', noun: 'key', description: 'Size of keys and current values. Sizes marked ≈ are estimated from a sample.' },
+  Keys: { endpoint: 'large', by: 'count', noun: 'key', description: 'Exact number of keys.' },
+  Writes: { endpoint: 'busy', by: 'count', noun: 'change', pollMillis: 3000, description: 'Distribution of the last 10,000 changes.' },
 };
 const HUES = [280, 190, 245, 65, 340, 150, 25, 310];
 
-export default function Prefixes({ subject: prefix }) {
+export default function Prefixes({ keyOrPrefix: prefix }) {
   const [name, setName] = useState('Bytes');
-  const measure = MEASURES[name];
-  const answer = useAnswer(signal => ask(measure.question, { key: btoa(prefix) }, signal), [prefix, measure.question], measure.everyMillis);
-  const steps = prefix.match(/^\/[^/]*\/?|[^/]*\/|[^/]+/g) ?? [];
+  const metric = METRICS[name];
+  const result = useQuery(signal => query(metric.endpoint, { key: btoa(prefix) }, signal), [prefix, metric.endpoint], metric.pollMillis);
+  const segments = prefix.match(/^\/[^/]*\/?|[^/]*\/|[^/]+/g) ?? [];
   const path = html`
-    <a href=${link('prefixes')}>All keys</a> ${steps.map((step, i) => html`
-      <a class="mono" href=${link('prefixes', steps.slice(0, i + 1).join(''))}>${show(step)}</a>`)}`;
+    <a href=${link('prefixes')}>All keys</a> ${segments.map((segment, i) => html`
+      <a class="mono" href=${link('prefixes', segments.slice(0, i + 1).join(''))}>${escapeBytes(segment)}</a>`)}`;
   return html`
-    <${Heading} title="Prefixes" about=${measure.about}>
-      <${Choice} label="Measure" options=${Object.keys(MEASURES)} value=${name} onChange=${setName} />
+    <${Heading} title="Prefixes" description=${metric.description}>
+      <${SegmentedControl} label="Metric" options=${Object.keys(METRICS)} value=${name} onChange=${setName} />
     <//>
     <${Card} title=${path} aside=${html`<a href=${link('watch', prefix)}>Watch this prefix</a>`}>
-      <${Loaded} answer=${answer}>${data => html`<${Areas} ...${data} ...${measure} prefix=${prefix} />`}<//>
+      <${QueryResult} result=${result}>${data => html`<${Treemap} ...${data} ...${metric} prefix=${prefix} />`}<//>
     <//>`;
 }
 
-function Areas({ rows, total, prefix, by, noun }) {
-  const areas = rows.map(row => ({
+function Treemap({ rows, total, prefix, by, noun }) {
+  const tiles = rows.map(row => ({
     weight: row[by],
     href: link(row.folder ? 'prefixes' : 'keys', atob(row.key)),
-    label: show(atob(row.key).slice(prefix.length) || prefix),
-    count: counted(row.count, noun),
+    label: escapeBytes(atob(row.key).slice(prefix.length) || prefix),
+    count: pluralize(row.count, noun),
     bytes: (row.estimated ? '≈ ' : '') + size(row.bytes),
   })).sort((a, b) => b.weight - a.weight);
-  const unseen = rows.reduce((left, row) => left - row.count, total);
+  const omitted = rows.reduce((left, row) => left - row.count, total);
   const aspect = innerWidth > 800 ? 2.5 : 1;
-  const boxes = treemap(areas.map(area => area.weight), { x: 0, y: 0, width: 100 * aspect, height: 100 });
-  const place = ({ x, y, width, height }) => ({ left: `${x / aspect}%`, top: `${y}%`, width: `${width / aspect}%`, height: `${height}%` });
-  const tableRow = area =>
-    [html`<a class="mono" href=${area.href}>${area.label}</a>`, area.count, area.bytes, html`<${Meter} share=${area.weight / areas[0].weight} />`];
-  // The table has the same links, so the keyboard passes the areas by.
+  const boxes = treemap(tiles.map(tile => tile.weight), { x: 0, y: 0, width: 100 * aspect, height: 100 });
+  const position = ({ x, y, width, height }) => ({ left: `${x / aspect}%`, top: `${y}%`, width: `${width / aspect}%`, height: `${height}%` });
+  const tableRow = tile =>
+    [html`<a class="mono" href=${tile.href}>${tile.label}</a>`, tile.count, tile.bytes, html`<${Meter} ratio=${tile.weight / tiles[0].weight} />`];
+  // The table contains the same links, so the tiles are excluded from keyboard navigation.
   return html`
-    ${unseen > 0 && html`<p class="body quiet">Not shown: ${number(unseen)} of ${counted(total, noun)}, in further branches.</p>`}
-    <div class="areas" hidden=${!areas.length} aria-hidden="true">
-      ${areas.map((area, i) => html`
-        <a href=${area.href} title=${area.label} tabindex="-1" style=${{ ...place(boxes[i]), '--hue': `${HUES[i % HUES.length]}` }}>
-          <span><strong class="mono cut">${area.label}</strong><span class="cut">${area.bytes} · ${area.count}</span></span>
+    ${omitted > 0 && html`<p class="body muted">Not shown: ${number(omitted)} of ${pluralize(total, noun)}, under other prefixes.</p>`}
+    <div class="treemap" hidden=${!tiles.length} aria-hidden="true">
+      ${tiles.map((tile, i) => html`
+        <a href=${tile.href} title=${tile.label} tabindex="-1" style=${{ ...position(boxes[i]), '--hue': `${HUES[i % HUES.length]}` }}>
+          <span><strong class="mono truncate">${tile.label}</strong><span class="truncate">${tile.bytes} · ${tile.count}</span></span>
         </a>`)}
     </div>
-    <${Table} rows=${areas.map(tableRow)} empty="There are no ${noun}s to show." />`;
+    <${Table} rows=${tiles.map(tableRow)} empty="No ${noun}s to show." />`;
 }

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Everything that {@code docs/reference/performance.md} shows, ours beside etcd: results, charts, and the
- * page's tables. When there is less time than everything wants, windows and numbers of keys shrink
- * by the same factor; what comes late has fewer rounds, or is left out and named.
+ * Everything that {@code docs/reference/performance.md} shows, ours beside etcd: results, charts,
+ * and the page's tables. When there is less time than everything wants, windows and numbers of keys
+ * shrink by the same factor; what comes late has fewer rounds, or is left out and named.
  */
 final class AllRun {
     /**

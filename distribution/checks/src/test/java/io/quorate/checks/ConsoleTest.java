@@ -113,19 +113,17 @@ final class ConsoleTest {
     void allScreensFitATelephoneAndTakeLessThan150Kilobytes() throws IOException {
         page.resize(390, 800);
         try {
-            page.open("http://" + member.endpoint() + "/console")
-                    .sees("All is well")
-                    .picture("phone");
+            page.open("http://" + member.endpoint() + "/console").sees("Healthy").picture("phone");
             List<String> screens =
                     List.of(
                             "/devices/",
                             "live",
                             "/registry/",
                             "No leases",
-                            "no users",
+                            "No users",
                             "Snapshot…",
                             "xodus",
-                            "All is well");
+                            "Healthy");
             for (int i = 0; i < screens.size(); i++) {
                 page.press("23456781".substring(i, i + 1)).sees("main", screens.get(i));
                 assertEquals(
@@ -156,10 +154,10 @@ final class ConsoleTest {
         page.click("Show more").sees(".tree", "sensor-0000100");
 
         page.type(SEARCH, "SOR-%07d".formatted(KEYS - 1));
-        searchToTheEnd("1 hit in");
+        searchToTheEnd("1 result in");
         page.type(SEARCH, "example.org");
-        searchToTheEnd("0 hits in");
-        page.click("Names and values");
+        searchToTheEnd("0 results in");
+        page.click("Keys and values");
         searchToTheEnd("relay=smtp.Example.org");
     }
 
@@ -168,8 +166,8 @@ final class ConsoleTest {
                 found,
                 () -> {
                     String text = page.text(".tree");
-                    if (text.contains("Search on")) page.click("Search on");
-                    return text.contains(found) && !text.contains("Search");
+                    if (text.contains("Continue search")) page.click("Continue search");
+                    return text.contains(found) && !text.matches(".*(Searching|Continue search).*");
                 });
     }
 
@@ -195,7 +193,7 @@ final class ConsoleTest {
         page.click("Delete…")
                 .sees("dialog", "This deletes")
                 .click("Delete")
-                .sees("does not exist now");
+                .sees("does not exist at the current revision");
         assertEquals(Optional.empty(), other.get(key));
 
         page.sees(".changes", "deleted")
@@ -216,7 +214,7 @@ final class ConsoleTest {
         page.click("Save").sees("nothing was written").sees("form .removed", "theirs");
         assertEquals(Optional.of("theirs"), other.get("/app/motd"));
 
-        page.click("Replace theirs").sees(".value", "mine");
+        page.click("Overwrite").sees(".value", "mine");
         assertEquals(Optional.of("mine"), other.get("/app/motd"));
     }
 
@@ -268,10 +266,10 @@ final class ConsoleTest {
     void largeAndBusyPrefixesAreAreasThatOpen() throws IOException {
         begin("prefixes").sees("tbody", "/registry/").picture("prefixes");
         open("prefixes=/registry/").sees("tr:first-child", "pods/ 96 keys ≈ 171 KiB");
-        page.click("Busy")
+        page.click("Writes")
                 .sees("tr:first-child", "events/ 240 changes")
                 .click("pods/")
-                .sees(".areas", "shop/");
+                .sees(".treemap", "shop/");
     }
 
     @Test
@@ -285,15 +283,15 @@ final class ConsoleTest {
             other.put("/elections/scheduler/%x".formatted(lease), "scheduler-" + i, lease);
         }
         begin("leases")
-                .sees("holds lease %x".formatted(first))
-                .sees("leads scheduler-0")
-                .sees("waits scheduler-1")
+                .sees("holder lease %x".formatted(first))
+                .sees("leader scheduler-0")
+                .sees("waiting scheduler-1")
                 .sees("15 min 0 s")
                 .picture("leases");
         assertTrue(
                 page.text("h1, h2").matches("Leases & locks .* Leases"), "cards keep their order");
         run("lease revoke %x".formatted(first));
-        page.sees("leads scheduler-1");
+        page.sees("leader scheduler-1");
     }
 
     @Test
@@ -325,7 +323,7 @@ final class ConsoleTest {
 
     @Test
     void theFileForSupportHasSettingsAndNoSecrets() throws IOException {
-        begin("support").sees("--bcrypt-cost 4").click("Download the file");
+        begin("support").sees("--bcrypt-cost 4").click("Download support bundle");
         String file = Files.readString(page.downloaded("support.json"));
         assertTrue(
                 file.contains("\"discovery-password\": \"***\"") && file.contains("xodus"), file);
@@ -366,8 +364,8 @@ final class ConsoleTest {
 
             page.click("Log out");
             logIn("root", "r").click("Users & roles").type("[aria-label=Key]", "/jobs/0100");
-            page.sees("alice may read it, by the role operators")
-                    .sees("alice may not write")
+            page.sees("alice can read this key (granted by operators)")
+                    .sees("alice cannot write")
                     .picture("access");
         } finally {
             run("--user=root:r auth disable");
@@ -390,13 +388,13 @@ final class ConsoleTest {
     @Test
     @Order(Order.DEFAULT + 2)
     void maintenanceSaysFirstWhatItWillDo() throws IOException {
-        begin("upkeep").click("Compaction…").type("dialog input", "12");
-        page.sees("drops all history before revision 12").picture("maintenance");
+        begin("maintenance").click("Compaction…").type("dialog input", "12");
+        page.sees("discards all history before revision 12").picture("maintenance");
         run("get x --rev=11");
-        page.click("Compact").sees("is gone").click("Close");
+        page.click("Compact").sees("was compacted").click("Close");
         assertTrue(ctl("get x --rev=11").err().contains("compacted"));
 
-        page.click("Defragmentation…").click("Defragment").sees("now takes").click("Close");
+        page.click("Defragmentation…").click("Defragment").sees("size changed from").click("Close");
         assertEquals(1, member.metric("etcd_disk_backend_defrag_duration_seconds_count"));
 
         page.click("Snapshot…").click("Download").sees("The snapshot is complete").click("Close");
@@ -418,18 +416,18 @@ final class ConsoleTest {
     @Order(Integer.MAX_VALUE)
     void aClusterGrowsByTheCommandsThatItsScreenGives() throws IOException {
         Member second = MEMBERS.create("second", Binaries.ours(), PATIENT).inCluster();
-        begin("upkeep")
+        begin("maintenance")
                 .click("Add a member…")
                 .type("[name=member]", "m2")
                 .type("[name=url]", second.peerUrl());
-        String flags = page.click("Add").sees("It is added").text(".command");
+        String flags = page.click("Add").sees("The member was added").text(".command");
         page.click("Close").click("Cluster").sees("has not started");
         second.also(flags.replace("'", "").split(" \\\\ ")).start();
         String promote =
                 page.sees("m2 is a learner that has caught up")
                         .text(".command")
                         .replace("etcdctl ", "");
-        page.until(promote, () -> ctl(promote).exit() == 0).sees("All is well").sees("m2 follower");
+        page.until(promote, () -> ctl(promote).exit() == 0).sees("Healthy").sees("m2 follower");
 
         long points = points() + (Browser.PICTURES ? 25 : 1);
         page.until(
@@ -440,11 +438,14 @@ final class ConsoleTest {
                     }
                     // Puts, reads, watchers, and three durations.
                     return points() >= points
-                            && page.text(".reading").matches("([1-9]\\S*/s ){2}0( \\S+ ms){3}");
+                            && page.text(".chart-value").matches("([1-9]\\S*/s ){2}0( \\S+ ms){3}");
                 });
         page.picture("cluster");
 
-        page.click("Maintenance").click("Move the leader…").click("Move").sees("m2 leads now");
+        page.click("Maintenance")
+                .click("Transfer leadership…")
+                .click("Transfer")
+                .sees("m2 is now the leader");
         page.click("Close").click("Cluster").sees("m2 leader");
         second.kill();
         page.sees("m2 does not answer").sees("This member has no leader").picture("trouble");
@@ -461,7 +462,7 @@ final class ConsoleTest {
     @EnabledIfSystemProperty(named = "quorate.console.keys", matches = ".+")
     void othersPutWhileThreePeopleSearch() throws Exception {
         for (int i = 0; i < 5; i++) {
-            open("cluster").reload().sees("All is well");
+            open("cluster").reload().sees("Healthy");
             String painted =
                     "new Promise(done => new PerformanceObserver("
                             + "all => done(all.getEntries().at(-1).startTime))"

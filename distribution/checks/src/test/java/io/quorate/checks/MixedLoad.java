@@ -189,7 +189,10 @@ final class MixedLoad implements AutoCloseable {
         }
     }
 
-    /** The role stays small: docs/operations/migrate-from-etcd.md has what happens to one of 13 permissions. */
+    /**
+     * The role stays small: docs/operations/migrate-from-etcd.md has what happens to one of 13
+     * permissions.
+     */
     private void grant(ByteString key, ByteString end) {
         if (permissions().size() > 4) return;
         var permission =

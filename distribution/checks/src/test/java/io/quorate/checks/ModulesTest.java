@@ -184,7 +184,10 @@ class ModulesTest {
         Exec.Outcome plugins = Exec.run(List.of(etcd, "plugins"), Map.of(), "");
         assertEquals(0, plugins.exit(), plugins::err);
         String shown = plugins.out().replaceAll("(?m)    /.*/lib/", "    …/lib/");
-        Path readme = Path.of(System.getProperty("quorate.base", ""), "docs/getting-started/quickstart.md");
+        Path readme =
+                Path.of(
+                        System.getProperty("quorate.base", ""),
+                        "docs/getting-started/quickstart.md");
         String page = Files.readString(readme);
         assertTrue(page.contains("/bin/etcd plugins\n" + shown + "```"), shown);
     }

@@ -16,9 +16,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Does what {@code docs/extending/plugin-templates.md} says, on free ports: builds the skeletons outside the
- * reactor, installs them, and runs a cluster on all three. It runs a part of each kit; {@code
- * -Dskeletons.kit='*'} runs all of them.
+ * Does what {@code docs/extending/plugin-templates.md} says, on free ports: builds the skeletons
+ * outside the reactor, installs them, and runs a cluster on all three. It runs a part of each kit;
+ * {@code -Dskeletons.kit='*'} runs all of them.
  */
 @Tag("packaging")
 class PluginGuidesTest {

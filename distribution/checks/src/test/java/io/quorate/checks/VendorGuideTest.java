@@ -23,11 +23,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Does what {@code docs/extending/storage-plugin.md} says in its numbered steps, command by command: builds the
- * example plugin outside the reactor from installed artifacts, runs it through the kit, drops it
- * into the unpacked tarball, kills and restarts a member on it, moves its data, and packs a tarball
- * with it. Members of that tarball then give the same answers on the example as on ours, and
- * outlive a full disk.
+ * Does what {@code docs/extending/storage-plugin.md} says in its numbered steps, command by
+ * command: builds the example plugin outside the reactor from installed artifacts, runs it through
+ * the kit, drops it into the unpacked tarball, kills and restarts a member on it, moves its data,
+ * and packs a tarball with it. Members of that tarball then give the same answers on the example as
+ * on ours, and outlive a full disk.
  *
  * <p>The artifacts are installed into a repository of the test's own; for everything else that is
  * an alias of the user's, so nothing is downloaded twice and nothing of ours gets there. {@code

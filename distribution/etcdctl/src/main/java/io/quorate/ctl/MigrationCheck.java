@@ -27,7 +27,10 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** {@code check migration}: what stands against replacing the next member (docs/operations/migrate-from-etcd.md). */
+/**
+ * {@code check migration}: what stands against replacing the next member
+ * (docs/operations/migrate-from-etcd.md).
+ */
 final class MigrationCheck {
     private static final Pattern RELEASE = Pattern.compile("(\\d+\\.\\d+)\\.(\\d{1,6}).*");
 

@@ -25,7 +25,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The file that describes a distribution; {@code docs/extending/custom-distribution.md} has its keys.
+ * The file that describes a distribution; {@code docs/extending/custom-distribution.md} has its
+ * keys.
  *
  * @param folder where the file lies, from which its paths count
  * @param name of files, packages, the image and the folder in {@code /opt}

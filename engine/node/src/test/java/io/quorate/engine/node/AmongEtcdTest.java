@@ -62,7 +62,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /**
- * The rows of the table in docs/reference/mixed-clusters.md: a log as etcd writes it, and what a member makes of it.
+ * The rows of the table in docs/reference/mixed-clusters.md: a log as etcd writes it, and what a
+ * member makes of it.
  */
 final class AmongEtcdTest {
     private static final Optional<EtcdPeers> ETCD = Optional.of(new EtcdPeers(2, 2));

@@ -1,0 +1,76 @@
+// Basic components shared by all screens.
+import { escapeBytes } from '../core/text.js';
+import { html, link, useAction, useLayoutEffect, useRef } from '../core/hooks.js';
+
+const circle = (x, y, r) => `M${x - r} ${y}a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r} 0 1 0 ${-2 * r} 0`;
+const ICONS = {
+  cluster: `${circle(12, 5, 3)}${circle(5, 18, 3)}${circle(19, 18, 3)}M10 8l-4 7M14 8l4 7M8 18h8`,
+  keys: `${circle(8, 16, 4.5)}M11.5 12.5L20 4M16.5 8l3 3`,
+  watch: 'M2 12h5l3-8 4 16 3-8h5',
+  prefixes: 'M3 4h18v16H3zM12 4v16M12 13h9M17 13v7',
+  leases: `${circle(12, 12, 9)}M12 7v5l3 3`,
+  access: `${circle(12, 8, 4)}M4 21c1-8 15-8 16 0`,
+  maintenance: `M3 7h10M19 7h2M3 17h2M11 17h10${circle(16, 7, 3)}${circle(8, 17, 3)}`,
+  support: `${circle(12, 12, 9)}M12 11v6M12 7v.5`,
+  theme: 'M20 14A8.5 8.5 0 1 1 10 4a7 7 0 0 0 10 10z',
+  folder: 'M9 6l6 6-6 6',
+  leaf: circle(12, 12, 2),
+};
+
+export const Icon = ({ name }) => html`<svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><path d=${ICONS[name]} /></svg>`;
+export const Badge = ({ tone = '', children }) => html`<span class="badge ${tone}">${children}</span>`;
+export const Empty = ({ children }) => html`<p class="empty">${children}</p>`;
+export const ErrorMessage = ({ error }) => error && html`<p class="note bad" role="alert">${error.message}</p>`;
+export const KeyLink = ({ name }) => html`<a class="mono" href=${link('keys', name)}>${escapeBytes(name)}</a>`;
+export const Meter = ({ ratio }) => html`<span class="meter"><span style=${{ width: `${Math.min(100, ratio * 100)}%` }} /></span>`;
+
+export const Heading = ({ title, description, children }) => html`
+  <header class="row"><div class="grow"><h1>${title}</h1><p class="muted">${description}</p></div>${children}</header>`;
+
+export const Card = ({ title, aside, children }) => html`
+  <section class="card"><header class="row"><h2 class="grow">${title}</h2>${aside}</header>${children}</section>`;
+
+/** Renders a useQuery result with the function passed as its child. The wrapper element keeps the order of siblings stable. */
+export const QueryResult = ({ result, children }) => html`
+  <div class="contents">
+    <${ErrorMessage} error=${result.error} />
+    ${result.data ? children(result.data) : !result.error && html`<p class="empty loading">Loading…</p>`}
+  </div>`;
+
+/** Each row is an array of cells. */
+export function Table({ columns, rows, empty }) {
+  if (!rows.length) return html`<${Empty}>${empty}<//>`;
+  return html`
+    <div class="scroll">
+      <table>
+        ${columns && html`<thead><tr>${columns.map(name => html`<th>${name}</th>`)}</tr></thead>`}
+        <tbody>${rows.map(cells => html`<tr>${cells.map(cell => html`<td>${cell}</td>`)}</tr>`)}</tbody>
+      </table>
+    </div>`;
+}
+
+export const SegmentedControl = ({ label, options, value, onChange }) => html`
+  <div class="segmented" role="group" aria-label=${label}>
+    ${options.map(option => html`
+      <button type="button" aria-pressed=${option === value} onClick=${() => onChange(option)}>${option}</button>`)}
+  </div>`;
+
+/** A confirmation dialog. On submit, it shows the result of action(form), or closes if the action returns nothing. */
+export function Confirm({ title, confirmLabel, danger, action, onClose, children }) {
+  const dialog = useRef();
+  const submit = useAction(async event => (await action(event.target)) ?? dialog.current?.close());
+  useLayoutEffect(() => dialog.current.showModal(), []);
+  return html`
+    <dialog ref=${dialog} class="card" aria-label=${title} onClose=${onClose}>
+      <form class="stack" onSubmit=${submit.run}>
+        <h1>${title}</h1>
+        ${submit.result ? html`<div class="note good stack" role="status">${submit.result}</div>` : children}
+        <${ErrorMessage} error=${submit.error} />
+        <div class="row end">
+          <button type="button" onClick=${() => dialog.current.close()}>${submit.result || submit.busy ? 'Close' : 'Cancel'}</button>
+          ${!submit.result && html`
+            <button class=${danger ? 'danger' : 'primary'} disabled=${submit.busy}>${submit.busy ? 'In progress…' : confirmLabel}</button>`}
+        </div>
+      </form>
+    </dialog>`;
+}

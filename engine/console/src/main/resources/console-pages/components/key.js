@@ -1,0 +1,128 @@
+// The detail view of a key: its value, editor and history.
+import { fromHex, toHex } from '../core/formats.js';
+import { ABSENT, compareAndSwap, read } from '../core/store.js';
+import { escapeBytes, fromText, number, toText } from '../core/text.js';
+import { html, useAction, useEffect, usePagedQuery, useQuery, useState } from '../core/hooks.js';
+import { Badge, Card, Confirm, Empty, ErrorMessage, QueryResult } from './common.js';
+import { Diff, Value } from './value.js';
+
+export function Key({ name, reloadKey, onChange }) {
+  const latest = useQuery(signal => read(name, 0, signal), [name]);
+  const history = usePagedQuery('history', { key: btoa(name) }, reloadKey);
+  const [initialReloadKey] = useState(reloadKey);
+  useEffect(() => void (reloadKey !== initialReloadKey && latest.reload()), [reloadKey]);
+  const shared = { name, onChange, writable: history.data?.writable };
+  return html`
+    <${QueryResult} result=${latest}>${current => html`
+      <${CurrentValue} ...${shared} current=${current} />
+      <${QueryResult} result=${history}>
+        ${page => page.rows.length > 0 && html`<${History} key=${current.revision} ...${shared} ...${page} current=${current} more=${history.more} />`}
+      <//>`}
+    <//>`;
+}
+
+function CurrentValue({ name, current, writable, onChange }) {
+  const [mode, setMode] = useState();
+  const done = () => {
+    setMode();
+    onChange();
+  };
+  const exists = current !== ABSENT;
+  const buttons = writable && exists && mode !== 'edit' && html`
+    <button onClick=${() => setMode('delete')}>Delete…</button>
+    <button class="primary" onClick=${() => setMode('edit')}>Edit</button>`;
+  const viewer = exists ? html`<${Value} bytes=${current.value} />` : html`<${Empty}>This key does not exist at the current revision.<//>`;
+  return html`
+    <${Card} title=${html`<span class="mono">${escapeBytes(name)}</span>`} aside=${buttons}>
+      <div class="body stack">
+        ${exists && html`
+          <p class="muted">
+            Modified at revision ${number(current.revision)} · created at ${number(current.created)}
+            ${current.lease && ` · lease ${BigInt(current.lease).toString(16)}`}
+          </p>`}
+        ${mode === 'edit' ? html`<${Editor} name=${name} initial=${current} onDone=${done} />` : viewer}
+      </div>
+    <//>
+    ${mode === 'delete' && html`
+      <${Confirm} title="Delete key" confirmLabel="Delete" danger action=${() => compareAndSwap(name, current, null)} onClose=${done}>
+        <p>This deletes <code>${escapeBytes(name)}</code>, unless it has changed since you initial it. You can restore it from its history
+          until the next compaction.</p>
+      <//>`}`;
+}
+
+function Editor({ name, initial, onDone }) {
+  // A textarea would convert carriage returns to line feeds.
+  const [inHex] = useState(() => toText(initial.value) === null || initial.value.includes('\r'));
+  const [draft, setDraft] = useState(() => (inHex ? toHex : toText)(initial.value));
+  const [expected, setExpected] = useState(initial);
+  const [rejectedValue, setRejectedValue] = useState(null);
+  const save = useAction(async () => {
+    const value = (inHex ? fromHex : fromText)(draft);
+    try {
+      await compareAndSwap(name, expected, value);
+    } catch (error) {
+      if (error.latest) {
+        setExpected(error.latest);
+        setRejectedValue(value);
+      }
+      throw error;
+    }
+    onDone();
+  });
+  // The conflict diff moves the buttons, so a double click on Save cannot hit Overwrite.
+  return html`
+    <form class="stack" onSubmit=${save.run}>
+      <label>${inHex ? 'Value (hex)' : 'Value'}
+        <textarea rows="9" spellcheck=${false} value=${draft} onInput=${event => setDraft(event.target.value)} />
+      </label>
+      <${ErrorMessage} error=${save.error} />
+      ${rejectedValue !== null && html`
+        <p>Changes from the current value to yours:</p>
+        <${Diff} before=${expected.value} after=${rejectedValue} />`}
+      <div class="row end">
+        <button type="button" onClick=${onDone}>Cancel</button>
+        ${rejectedValue === null
+          ? html`<button key="save" class="primary" disabled=${save.busy}>Save</button>`
+          : html`<button key="replace" class="danger" disabled=${save.busy}>Overwrite</button>`}
+      </div>
+    </form>`;
+}
+
+function History({ name, current, rows, next, compacted, writable, more, onChange }) {
+  const [selected, setSelected] = useState();
+  const index = Math.max(0, rows.findIndex(row => row.revision === selected));
+  const change = rows[index];
+  const [compareWithCurrent, setCompareWithCurrent] = useState(false);
+  const versions = useQuery(
+    signal => Promise.all([rows[index + 1], change].map(row => (row ? read(name, row.readAt, signal) : ABSENT))),
+    [change.readAt, rows[index + 1]?.readAt]);
+  const restore = useAction(value => compareAndSwap(name, current, value).then(onChange));
+  const caption = rows[index + 1] ? `Changes in revision ${number(change.revision)}` : `Value at revision ${number(change.revision)}`;
+  return html`
+    <${Card} title="History" aside=${compacted > 0 && html`<small>compacted up to ${number(compacted)}</small>`}>
+      <div class="body history">
+        <div class="changes">
+          ${rows.map(row => html`
+            <button class="item" aria-current=${row === change} onClick=${() => setSelected(row.revision)}>
+              <span class="mono grow">${number(row.revision)}</span>
+              ${row.deleted && html`<${Badge} tone="bad">deleted<//>`}
+              ${row.created && html`<${Badge} tone="good">created<//>`}
+              ${row.revision === current.revision && html`<${Badge} tone="accent">current<//>`}
+            </button>`)}
+          ${next && html`<button class="item more" onClick=${more}>Show older</button>`}
+        </div>
+        <div class="stack">
+          <${QueryResult} result=${versions}>${([before, after]) => html`
+            <div class="row">
+              <span class="muted grow">${compareWithCurrent ? 'Changes if restored' : caption}</span>
+              <label class="check"><input type="checkbox" checked=${compareWithCurrent} onChange=${() => setCompareWithCurrent(!compareWithCurrent)} />Compare with current</label>
+              ${writable && !change.deleted && change.revision !== current.revision && html`
+                <button disabled=${restore.busy} onClick=${() => restore.run(after.value)}>Restore</button>`}
+            </div>
+            <${ErrorMessage} error=${restore.error} />
+            <${Diff} before=${(compareWithCurrent ? current : before).value} after=${after.value} />`}
+          <//>
+        </div>
+      </div>
+    <//>`;
+}

@@ -1,0 +1,89 @@
+// The key tree and the search results.
+import { query } from '../core/api.js';
+import { escapeBytes, fromText, number, pluralize } from '../core/text.js';
+import { html, link, sleep, useEffect, usePagedQuery, useState, useTask } from '../core/hooks.js';
+import { Badge, Empty, ErrorMessage, Icon, QueryResult } from './common.js';
+
+const DEBOUNCE_MILLIS = 150;
+const REQUESTS_MAX = 10;
+const RESULTS_PER_RUN = 100;
+
+/** Lists the direct children of a prefix. A new reloadKey reloads them. */
+export function Tree({ prefix, selected, reloadKey }) {
+  const pages = usePagedQuery('children', { key: btoa(prefix) }, reloadKey);
+  const item = row => {
+    const name = atob(row.key);
+    const shared = { key: row.key, name, label: escapeBytes(name.slice(prefix.length)) || '(the prefix itself)', selected };
+    return row.folder ? html`<${Folder} ...${shared} keys=${row.keys} reloadKey=${reloadKey} />` : html`<${Leaf} ...${shared} />`;
+  };
+  return html`
+    <${QueryResult} result=${pages}>${({ rows, next }) => html`
+      ${!rows.length && html`<${Empty}>No keys to show.<//>`}
+      <ul>${rows.map(item)}${next && html`<li><button class="item more" onClick=${pages.more}>Show more</button></li>`}</ul>`}
+    <//>`;
+}
+
+function Folder({ name, label, keys, selected, reloadKey }) {
+  const [open, setOpen] = useState(selected.startsWith(name));
+  useEffect(() => setOpen(was => was || selected.startsWith(name)), [selected]);
+  return html`
+    <li>
+      <button class="item" aria-expanded=${open} onClick=${() => setOpen(!open)}>
+        <${Icon} name="folder" /><span class="mono grow truncate">${label}</span><small>${number(keys)}</small>
+      </button>
+      ${open && html`<${Tree} prefix=${name} selected=${selected} reloadKey=${reloadKey} />`}
+    </li>`;
+}
+
+const Leaf = ({ name, label, selected, excerpt, deleted }) => html`
+  <li>
+    <a class="item" href=${link('keys', name)} title=${label} aria-current=${name === selected}>
+      <${Icon} name="leaf" />
+      <span class="mono grow truncate">${label}${excerpt && html`<br /><small>${escapeBytes(atob(excerpt))}</small>`}</span>
+      ${deleted && html`<${Badge} tone="bad">deleted<//>`}
+    </a>
+  </li>`;
+
+/** Runs one search. The parent remounts this component when the text changes, which aborts the previous request. */
+export function SearchResults({ text, values, selected }) {
+  const [found, setFound] = useState({ rows: [], busy: true });
+  const [run, setRun] = useState();
+  useTask(async signal => {
+    let { rows, next } = found;
+    setFound({ ...found, busy: true, error: null });
+    await sleep(DEBOUNCE_MILLIS);
+    try {
+      for (let requests = 1, busy = true; busy; requests++) {
+        const page = await query('search', { text: btoa(fromText(text)), values, from: next }, signal);
+        rows = [...rows, ...page.rows];
+        next = page.next;
+        busy = next !== null && requests < REQUESTS_MAX && rows.length < found.rows.length + RESULTS_PER_RUN;
+        setFound({ ...page, rows, busy });
+      }
+    } catch (error) {
+      if (!signal.aborted) setFound(last => ({ ...last, busy: false, error }));
+    }
+  }, [run]);
+  const { rows, next, total, left, busy, error } = found;
+  const searched = `${next ? `${number(total - left)} of ` : ''}${pluralize(total, 'key')}`;
+  return html`
+    <p class="item muted" role="status">${busy && 'Searching… '}${total >= 0 && `${pluralize(rows.length, 'result')} in ${searched}`}</p>
+    <${ErrorMessage} error=${error} />
+    <ul>${rows.map(result => html`<${Leaf} ...${result} name=${atob(result.key)} label=${escapeBytes(atob(result.key))} selected=${selected} />`)}</ul>
+    ${next && !busy && html`<button class="item more" onClick=${() => setRun({})}>Continue search</button>`}`;
+}
+
+/** Up and Down move the focus. Right expands a folder. Left collapses it, or moves to its parent. */
+export function handleArrowKeys(event) {
+  const { key, target, currentTarget } = event;
+  const rows = [...currentTarget.querySelectorAll('input, a.item, button.item')];
+  const step = { ArrowDown: 1, ArrowUp: -1 }[key];
+  if (step) {
+    event.preventDefault();
+    rows[rows.indexOf(target) + step]?.focus();
+  } else if (target.getAttribute('aria-expanded') === { ArrowRight: 'false', ArrowLeft: 'true' }[key]) {
+    target.click();
+  } else if (key === 'ArrowLeft') {
+    target.closest('ul')?.closest('li')?.firstElementChild.focus();
+  }
+}
