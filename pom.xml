@@ -112,6 +112,7 @@
     <checkstyle.version>14.4.0</checkstyle.version>
     <errorprone.version>2.53.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <jacoco.version>0.8.16</jacoco.version>
     <surefire.version>3.6.1</surefire.version>
     <guava.version>33.8.0-jre</guava.version>
@@ -649,6 +650,11 @@
         <groupId>io.quorate</groupId>
         <artifactId>quorate-engine-testing-fixtures</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jspecify</groupId>
+        <artifactId>jspecify</artifactId>
+        <version>${jspecify.version}</version>
       </dependency>
       <dependency>
         <groupId>org.bouncycastle</groupId>

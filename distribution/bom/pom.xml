@@ -107,6 +107,10 @@
             </goals>
             <configuration>
               <flattenMode>bom</flattenMode>
+              <pomElements>
+                <properties>remove</properties>
+                <dependencyManagement>interpolate</dependencyManagement>
+              </pomElements>
               <updatePomFile>true</updatePomFile>
               <outputDirectory>${project.build.directory}</outputDirectory>
               <flattenedPomFilename>pom.xml</flattenedPomFilename>

@@ -103,6 +103,7 @@ public final class Resolver {
         }
     }
 
+    @SuppressWarnings("BanJNDI") // Reads DNS attributes only; no object is looked up.
     private List<String> records(String name, String type) throws DnsException {
         Hashtable<String, String> settings = new Hashtable<>();
         settings.put("java.naming.factory.initial", "com.sun.jndi.dns.DnsContextFactory");

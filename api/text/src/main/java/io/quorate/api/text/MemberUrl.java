@@ -221,6 +221,7 @@ public final class MemberUrl {
         return new MemberUrl(url.scheme(), file, 0, url.base());
     }
 
+    @SuppressWarnings("ReturnValueIgnored") // Path.of is called only to validate the name.
     private static boolean isPath(String file) {
         try {
             Path.of(file);

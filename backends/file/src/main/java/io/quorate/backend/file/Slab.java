@@ -40,6 +40,7 @@ final class Slab {
         return stored;
     }
 
+    @SuppressWarnings("MustBeClosedChecker") // The arena is closed when the slab is released.
     private void addChunk(int bytesMin) {
         if (arena == null) arena = Arena.ofShared();
         chunk = arena.allocate(Math.max(bytesMin, chunkBytes));
