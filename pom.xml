@@ -93,6 +93,7 @@
     <httpcore.version>5.4.4</httpcore.version>
     <jackson.version>3.3.0</jackson.version>
     <nimbus.version>10.10</nimbus.version>
+    <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <snakeyaml.version>3.2</snakeyaml.version>
     <spring.security.version>7.1.1</spring.security.version>
     <hazelcast.version>5.7.0</hazelcast.version>
@@ -314,6 +315,11 @@
         <groupId>com.nimbusds</groupId>
         <artifactId>nimbus-jose-jwt</artifactId>
         <version>${nimbus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.hdrhistogram</groupId>
+        <artifactId>HdrHistogram</artifactId>
+        <version>${hdrhistogram.version}</version>
       </dependency>
       <dependency>
         <groupId>org.snakeyaml</groupId>

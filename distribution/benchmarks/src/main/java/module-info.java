@@ -1,5 +1,6 @@
 /** The load tool: measures a server process, or two in turn, and storage plugins alone. */
 module io.quorate.benchmarks {
+    requires HdrHistogram;
     requires io.quorate.api.grpc;
     requires io.quorate.api.json;
     requires io.quorate.api.proto;

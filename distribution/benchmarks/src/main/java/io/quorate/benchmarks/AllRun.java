@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Everything that {@code docs/reference/performance.md} shows, ours beside etcd: results, charts,
- * and the page's tables. When there is less time than everything wants, windows and numbers of keys
- * shrink by the same factor; what comes late has fewer rounds, or is left out and named.
+ * Everything that {@code docs/reference/performance.md} shows, ours beside etcd: results, and the
+ * page's tables. When there is less time than everything wants, windows and numbers of keys shrink
+ * by the same factor; what comes late has fewer rounds, or is left out and named.
  */
 final class AllRun {
     /**
@@ -86,7 +86,7 @@ final class AllRun {
     record Part(String name, List<String> line) {}
 
     /**
-     * @param results the folder of JSON files and charts
+     * @param results the folder of JSON files
      * @param page with places for tables
      */
     record Order(

@@ -1,39 +1,34 @@
 package io.quorate.benchmarks;
 
 /**
- * Counts durations in buckets no wider than 1/64 of their lower bound, so that a quantile is right
- * within 1.6 percent. Not safe for several threads: each has its own, merged at the end.
+ * Latencies in nanoseconds: an HdrHistogram with a precision of 1 percent, and the exact maximum.
+ * Not thread-safe; each thread records into its own histogram, and they are merged afterwards.
  */
 final class Histogram {
-    private static final int SUB_BITS = 6;
-    private static final int SUB = 1 << SUB_BITS;
+    private static final int SIGNIFICANT_DIGITS = 2;
 
-    private final long[] counts = new long[(Long.SIZE - SUB_BITS) * SUB];
-    private long total;
-    private long sum;
+    private final org.HdrHistogram.Histogram values =
+            new org.HdrHistogram.Histogram(SIGNIFICANT_DIGITS);
     private long max;
 
-    /** Adds one duration in nanoseconds; must not be negative. */
+    /** Records a latency, which must not be negative. */
     void record(long nanos) {
-        record(nanos, 1);
+        values.recordValue(nanos);
+        max = Math.max(max, nanos);
     }
 
     void add(Histogram other) {
-        for (int i = 0; i < counts.length; i++) counts[i] += other.counts[i];
-        total += other.total;
-        sum += other.sum;
+        values.add(other.values);
         max = Math.max(max, other.max);
     }
 
     long count() {
-        return total;
+        return values.getTotalCount();
     }
 
-    /** How many durations lie in buckets above that of this one. */
+    /** Returns the number of latencies in buckets above that of the given latency. */
     long countAbove(long nanos) {
-        long above = 0;
-        for (int i = index(nanos) + 1; i < counts.length; i++) above += counts[i];
-        return above;
+        return values.getCountBetweenValues(values.nextNonEquivalentValue(nanos), max);
     }
 
     long max() {
@@ -41,56 +36,23 @@ final class Histogram {
     }
 
     long mean() {
-        return total == 0 ? 0 : sum / total;
+        return Math.round(values.getMean());
     }
 
-    /** The smallest bucket bound in nanoseconds that at least this share of all lie within. */
+    /** Returns the latency at a quantile between 0 and 1. */
     long quantile(double share) {
-        long rank = (long) Math.ceil(share * total);
-        long seen = 0;
-        for (int i = 0; i < counts.length; i++) {
-            seen += counts[i];
-            if (seen >= rank && seen > 0) return Math.min(upperBound(i), max);
-        }
-        return max;
+        return Math.min(values.getValueAtPercentile(100 * share), max);
     }
 
     /**
-     * What a caller would have seen that asks every so many nanoseconds, instead of waiting for
-     * each answer: to a duration {@code d} longer than that, {@code d - 1}, {@code d - 2} intervals
-     * and so on are added, which are the durations of the calls that were not made meanwhile.
+     * Returns a copy that is corrected for coordinated omission: it includes the requests that a
+     * client with a fixed interval would have sent while it was waiting for a response.
      */
     Histogram corrected(long intervalNanos) {
-        if (intervalNanos < 1) throw new IllegalArgumentException("an interval of no time");
+        if (intervalNanos < 1) throw new IllegalArgumentException("the interval must be positive");
         Histogram corrected = new Histogram();
-        corrected.add(this);
-        for (int i = index(intervalNanos); i < counts.length; i++) {
-            if (counts[i] == 0) continue;
-            long missed = Math.min(upperBound(i), max) - intervalNanos;
-            for (; missed >= intervalNanos; missed -= intervalNanos) {
-                corrected.record(missed, counts[i]);
-            }
-        }
+        corrected.values.addWhileCorrectingForCoordinatedOmission(values, intervalNanos);
+        corrected.max = max;
         return corrected;
-    }
-
-    private void record(long nanos, long times) {
-        counts[index(nanos)] += times;
-        total += times;
-        sum += times * nanos;
-        max = Math.max(max, nanos);
-    }
-
-    /** Values below SUB have a bucket each; above, every power of two is cut into SUB buckets. */
-    static int index(long value) {
-        if (value < SUB) return (int) value;
-        int shift = Long.SIZE - 1 - Long.numberOfLeadingZeros(value) - SUB_BITS;
-        return (shift + 1) * SUB + (int) ((value >>> shift) - SUB);
-    }
-
-    static long upperBound(int index) {
-        if (index < SUB) return index;
-        int shift = index / SUB - 1;
-        return ((long) (SUB + index % SUB + 1) << shift) - 1;
     }
 }

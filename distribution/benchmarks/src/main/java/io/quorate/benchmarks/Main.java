@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** The command line of the load tool. */
 public final class Main {
@@ -18,7 +17,7 @@ public final class Main {
                    run state | log --backend NAME [options]
                    run member      --server NAME=FILE [options]
                    run all         --etcd FILE [options]
-                   run charts | report
+                   run report
                    run jmh         [options of JMH]
 
             Each server is started in turn on a fresh data directory, in each of the rounds.
@@ -93,14 +92,14 @@ public final class Main {
               --dir DIR           where data directories are made (the system's temporary folder)
               --json FILE         writes the results also as JSON
 
-            all measures what docs/reference/performance.md shows, and makes its charts and tables
+            all measures what docs/reference/performance.md shows, and makes its tables
               --etcd FILE         the program to compare with
               --ours FILE         (that of the unpacked tarball)
               --seconds N         about how long it may take (1500)
-              --out DIR           for results and charts (docs/reference/performance)
+              --out DIR           for results (docs/reference/performance)
               --page FILE         whose tables are made anew (docs/reference/performance.md)
               --dir DIR           as above
-            charts draws the results, report prints their tables
+            report prints the tables of the results
               --from DIR          (docs/reference/performance)
               --into FILE         fills the page's places for tables instead of printing them
             jmh measures hot paths inside; see the README
@@ -132,7 +131,6 @@ public final class Main {
         switch (args.getFirst()) {
             case "state", "log", "member" -> storage(args);
             case "all" -> all(args.subList(1, args.size()));
-            case "charts" -> charts(PageOptions.parse(args, home()));
             case "report" -> report(PageOptions.parse(args, home()));
             default -> servers(Options.parse(args));
         }
@@ -153,7 +151,6 @@ public final class Main {
     private static void all(List<String> args) throws IOException {
         AllRun.Order order = AllRun.Order.parse(args, home());
         List<String> missing = AllRun.run(order);
-        charts(new PageOptions(order.results(), Optional.empty()));
         if (Files.exists(order.page())) {
             report(new PageOptions(order.results(), Optional.of(order.page())));
         }
@@ -161,38 +158,21 @@ public final class Main {
         throw new IOException("not everything was measured:\n" + String.join("\n", missing));
     }
 
-    private static void charts(PageOptions options) throws IOException {
-        Charts.write(Results.in(options.from()), options.from()).forEach(System.out::println);
-    }
-
     private static void report(PageOptions options) throws IOException {
         List<Results> all = Results.in(options.from());
         if (options.into().isPresent()) {
             Path page = options.into().get();
-            List<String> charts = charts(options.from(), page);
             Files.writeString(
                     page,
                     Tables.into(
                             Files.readString(page),
                             all,
-                            charts,
                             name -> System.err.println("no results for the place " + name)));
             System.out.println(page);
             return;
         }
         for (Results results : all) {
             System.out.printf("### %s%n%n%s%n", results.name(), Tables.table(List.of(results)));
-        }
-    }
-
-    /** The pictures of a folder, as the page names them. */
-    private static List<String> charts(Path folder, Path page) throws IOException {
-        Path base = page.toAbsolutePath().normalize().getParent();
-        try (Stream<Path> files = Files.list(folder)) {
-            return files.filter(file -> file.toString().endsWith(".svg"))
-                    .map(file -> base.relativize(file.toAbsolutePath().normalize()).toString())
-                    .sorted()
-                    .toList();
         }
     }
 

@@ -18,12 +18,11 @@ import java.util.stream.Collectors;
 final class Tables {
     /**
      * What a page has around what is made: {@code <!-- results: start -->} around a table, {@code
-     * load-*} of many files, {@code <!-- charts: curve-* -->} around pictures.
+     * load-*} of many files.
      */
     private static final Pattern PLACE =
             Pattern.compile(
-                    "(<!-- (results|charts): (\\S+) -->\n).*?(<!-- end of \\2 -->)",
-                    Pattern.DOTALL);
+                    "(<!-- results: (\\S+) -->\n).*?(<!-- end of results -->)", Pattern.DOTALL);
 
     /** Columns of the commands that drive a server with calls. */
     private static final List<Report.Metric> COLUMNS =
@@ -56,24 +55,19 @@ final class Tables {
     private Tables() {}
 
     /**
-     * The page with all its tables and pictures made anew; a place without results stays as it is.
+     * The page with all its tables made anew; a place without results stays as it is.
      *
-     * @param charts files of pictures, as the page has to name them
      * @param missing told of each place without results
      */
-    static String into(
-            String page, List<Results> all, List<String> charts, Consumer<String> missing) {
+    static String into(String page, List<Results> all, Consumer<String> missing) {
         return PLACE.matcher(page)
                 .replaceAll(place -> {
-                    String pattern = place.group(3);
+                    String pattern = place.group(2);
                     Pattern names =
                             Pattern.compile(Pattern.quote(pattern).replace("*", "\\E.*\\Q"));
-                    String made =
-                            place.group(2).equals("charts")
-                                    ? pictures(names, charts)
-                                    : tables(names, all);
+                    String made = tables(names, all);
                     if (made.isEmpty()) missing.accept(pattern);
-                    String whole = place.group(1) + "\n" + made + "\n" + place.group(4);
+                    String whole = place.group(1) + "\n" + made + "\n" + place.group(3);
                     return Matcher.quoteReplacement(made.isEmpty() ? place.group() : whole);
                 });
     }
@@ -82,17 +76,6 @@ final class Tables {
         List<Results> some =
                 all.stream().filter(results -> names.matcher(results.name()).matches()).toList();
         return some.isEmpty() ? "" : table(some);
-    }
-
-    private static String pictures(Pattern names, List<String> charts) {
-        StringBuilder out = new StringBuilder();
-        for (String chart : charts) {
-            String name = chart.replaceAll(".*/|\\.svg$", "");
-            if (!names.matcher(name).matches()) continue;
-            out.append(out.isEmpty() ? "" : "\n").append("![").append(name.replace('-', ' '));
-            out.append("](").append(chart).append(")\n");
-        }
-        return out.toString();
     }
 
     /** One table of several files of the same kind. */

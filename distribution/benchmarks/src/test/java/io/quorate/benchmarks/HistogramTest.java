@@ -7,14 +7,13 @@ import org.junit.jupiter.api.Test;
 
 final class HistogramTest {
     @Test
-    void bucketsMeetWithoutGapAndStayNarrow() {
-        long previous = -1;
-        for (int i = 0; i < Histogram.index(1L << 40); i++) {
-            long upper = Histogram.upperBound(i);
-            assertEquals(i, Histogram.index(upper));
-            assertEquals(i, Histogram.index(previous + 1));
-            assertTrue(upper - previous <= Math.max(1, previous / 63 + 1), "bucket " + i);
-            previous = upper;
+    void quantilesAreWithinOnePercentOverTheWholeRange() {
+        for (long nanos = 1; nanos < 1L << 40; nanos = 3 * nanos + 1) {
+            Histogram histogram = new Histogram();
+            histogram.record(nanos);
+            histogram.record(1L << 41);
+            assertEquals(nanos, histogram.quantile(0.5), nanos * 0.01);
+            assertEquals(1, histogram.countAbove(nanos));
         }
     }
 

@@ -11,13 +11,9 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 final class ResultsTest {
     /** Two rounds in which ours is twice as fast, and one metric in which it is worse. */
@@ -63,48 +59,6 @@ final class ResultsTest {
     }
 
     @Test
-    void chartsAreWellFormedAndKnowBothColourSchemes() {
-        Map<String, String> charts = Charts.draw(List.of(some("load-1"), some("load-2")));
-        assertEquals(
-                List.of(
-                        "throughput.svg",
-                        "latency-p50.svg",
-                        "latency-p99.svg",
-                        "memory.svg",
-                        "curve-load-put.svg"),
-                List.copyOf(charts.keySet()));
-        charts.forEach((file, svg) -> {
-            wellFormed(svg);
-            assertTrue(svg.contains("prefers-color-scheme: dark"), file);
-            assertFalse(svg.contains("NaN") || svg.contains("Infinity"), file);
-        });
-        assertEquals(2, count(charts.get("throughput.svg"), "rect class=\"better\""));
-        assertEquals(2, count(charts.get("memory.svg"), "rect class=\"worse\""));
-        assertEquals(4 * 2, count(charts.get("curve-load-put.svg"), "<polyline"));
-    }
-
-    private static int count(String text, String part) {
-        return text.split(Pattern.quote(part), -1).length - 1;
-    }
-
-    /** Elements are closed in order, attributes are quoted, text has no bare special characters. */
-    private static void wellFormed(String svg) {
-        Matcher tag =
-                Pattern.compile("<(/?)([a-z]+)((?: [\\w:-]+=\"[^\"<&]*\")*)(/?)>").matcher(svg);
-        Deque<String> open = new ArrayDeque<>();
-        int end = 0;
-        while (tag.find()) {
-            String text = svg.substring(end, tag.start());
-            assertFalse(text.contains("<") || text.contains(">"), text);
-            assertFalse(text.replaceAll("&(amp|lt|gt);", "").contains("&"), text);
-            if (!tag.group(1).isEmpty()) assertEquals(open.pop(), tag.group(2));
-            else if (tag.group(4).isEmpty()) open.push(tag.group(2));
-            end = tag.end();
-        }
-        assertTrue(open.isEmpty() && end > 0 && svg.substring(end).isBlank(), open.toString());
-    }
-
-    @Test
     void tablesOfAPageAreMadeAnewAndItsTextStays() {
         String page =
                 """
@@ -113,24 +67,20 @@ final class ResultsTest {
                 old
                 <!-- end of results -->
                 between
-                <!-- charts: curve-* -->
-                <!-- end of charts -->
                 <!-- results: later -->
                 none yet
                 <!-- end of results -->
                 """;
         List<String> missing = new ArrayList<>();
-        List<String> charts = List.of("performance/cpu.svg", "performance/curve-load-put.svg");
         List<Results> all = List.of(some("load-1"), some("start"));
-        String made = Tables.into(page, all, charts, missing::add);
+        String made = Tables.into(page, all, missing::add);
         assertTrue(
                 made.startsWith("before\n<!-- results: load-* -->\n\n    run load --clients 1\n"));
         assertTrue(made.contains("\n<!-- end of results -->\nbetween\n"));
         assertTrue(made.contains("| put | 1 client | 3,000 | 1,000 | 3.00 (2.00 .. 4.00) |"), made);
-        assertTrue(made.contains("\n![curve load put](performance/curve-load-put.svg)\n"), made);
-        assertFalse(made.contains("old") || made.contains("cpu.svg"), made);
+        assertFalse(made.contains("old"), made);
         assertTrue(made.contains("none yet"));
         assertEquals(List.of("later"), missing);
-        assertEquals(made, Tables.into(made, all, charts, missing::add));
+        assertEquals(made, Tables.into(made, all, missing::add));
     }
 }

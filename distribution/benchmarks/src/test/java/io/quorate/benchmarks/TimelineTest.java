@@ -27,7 +27,7 @@ final class TimelineTest {
     }
 
     @Test
-    void bothServersComeThroughTheFileIntoOnePicture() {
+    void timelinesOfBothServersRoundTripThroughJson() {
         timeline.record(BEGIN, BEGIN + 2_000_000);
         Report report = new Report(List.of("ours", "etcd"));
         report.addCourse("etcd", "3 members, 2,000 puts/s", timeline.moments());
@@ -39,8 +39,5 @@ final class TimelineTest {
                 List.of("ours", "etcd"),
                 read.courses().stream().map(Results.Course::server).toList());
         assertEquals(timeline.moments(), read.courses().getFirst().moments());
-        assertEquals(
-                List.of("course-3-members-2000-puts-s.svg"),
-                List.copyOf(Charts.draw(List.of(read)).keySet()));
     }
 }
