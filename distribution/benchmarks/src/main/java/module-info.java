@@ -6,6 +6,7 @@ module io.quorate.benchmarks {
     requires io.quorate.api.proto;
     requires io.quorate.api.text;
     requires io.quorate.spi.storage;
+    requires org.apache.httpcomponents.core5.httpcore5;
 
     uses io.quorate.spi.storage.StorageProvider;
 }

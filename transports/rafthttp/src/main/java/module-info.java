@@ -3,6 +3,7 @@ module io.quorate.transport.rafthttp {
     requires com.google.protobuf;
     requires io.quorate.spi.transport;
     requires io.quorate.transport.link;
+    requires org.apache.httpcomponents.core5.httpcore5;
 
     provides io.quorate.spi.transport.TransportProvider with
             io.quorate.transport.rafthttp.RaftHttpTransportProvider;

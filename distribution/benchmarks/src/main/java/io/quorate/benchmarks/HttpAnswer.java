@@ -1,61 +1,54 @@
 package io.quorate.benchmarks;
 
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
-import java.util.Locale;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.impl.DefaultContentLengthStrategy;
+import org.apache.hc.core5.http.impl.io.ChunkedInputStream;
+import org.apache.hc.core5.http.impl.io.ContentLengthInputStream;
+import org.apache.hc.core5.http.impl.io.DefaultHttpResponseParser;
+import org.apache.hc.core5.http.impl.io.SessionInputBufferImpl;
+
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.Optional;
 
 /** A whole answer of HTTP/1.1. */
 record HttpAnswer(int status, byte[] body) {
-    private static final String LENGTH = "\r\ncontent-length:";
-    private static final int STATUS_AT = "HTTP/1.1 ".length();
+    private static final int BUFFER_BYTES = 512;
 
     /** What the bytes hold from their begin on; empty while its end has not come. */
-    static Optional<HttpAnswer> parse(byte[] bytes, int length) {
-        int headEnd = lineEnd(bytes, 0, length);
-        while (headEnd > 0 && lineEnd(bytes, headEnd, length) != headEnd + 2) {
-            headEnd = lineEnd(bytes, headEnd, length);
-        }
-        if (headEnd < 0) return Optional.empty();
-        String head =
-                new String(bytes, 0, headEnd, StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT);
-        int status = Integer.parseInt(head.substring(STATUS_AT, STATUS_AT + 3));
-        int bodyAt = headEnd + 2;
-        int field = head.indexOf(LENGTH);
-        if (field < 0) {
-            return chunks(bytes, bodyAt, length).map(body -> new HttpAnswer(status, body));
-        }
-        int value = field + LENGTH.length();
-        int bodyEnd =
-                bodyAt + Integer.parseInt(head.substring(value, head.indexOf('\r', value)).strip());
-        return bodyEnd > length
-                ? Optional.empty()
-                : Optional.of(new HttpAnswer(status, Arrays.copyOfRange(bytes, bodyAt, bodyEnd)));
-    }
-
-    /** The chunks joined; without extensions and trailers, which none of the servers sends. */
-    private static Optional<byte[]> chunks(byte[] bytes, int from, int length) {
-        byte[] joined = {};
-        int at = from;
-        while (true) {
-            int begin = lineEnd(bytes, at, length);
-            if (begin < 0) return Optional.empty();
-            String digits = new String(bytes, at, begin - 2 - at, StandardCharsets.US_ASCII);
-            int size = Integer.parseInt(digits, 16);
-            at = begin + size + 2;
-            if (at > length) return Optional.empty();
-            if (size == 0) return Optional.of(joined);
-            int before = joined.length;
-            joined = Arrays.copyOf(joined, before + size);
-            System.arraycopy(bytes, begin, joined, before, size);
+    static Optional<HttpAnswer> parse(byte[] bytes, int length) throws IOException {
+        var buffer = new SessionInputBufferImpl(BUFFER_BYTES);
+        var in = new Received(bytes, length);
+        try {
+            ClassicHttpResponse head = new DefaultHttpResponseParser().parse(buffer, in);
+            long bodyBytes = DefaultContentLengthStrategy.INSTANCE.determineLength(head);
+            if (bodyBytes > buffer.length() + in.available()) return Optional.empty();
+            InputStream body =
+                    bodyBytes < 0
+                            ? new ChunkedInputStream(buffer, in)
+                            : new ContentLengthInputStream(buffer, in, bodyBytes);
+            return Optional.of(new HttpAnswer(head.getCode(), body.readAllBytes()));
+        } catch (EOFException incomplete) {
+            return Optional.empty();
+        } catch (HttpException e) {
+            throw new IOException("malformed HTTP response: " + e.getMessage(), e);
         }
     }
 
-    /** Where the line ends that begins there, behind its line feed; negative for one cut short. */
-    private static int lineEnd(byte[] bytes, int from, int length) {
-        for (int i = from; i < length; i++) {
-            if (bytes[i] == '\n') return i + 1;
+    /** Throws at its end, which HttpCore would otherwise accept as the end of a line. */
+    private static final class Received extends FilterInputStream {
+        Received(byte[] bytes, int length) {
+            super(new ByteArrayInputStream(bytes, 0, length));
         }
-        return -1;
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            if (available() == 0) throw new EOFException();
+            return super.read(target, offset, length);
+        }
     }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
@@ -17,7 +18,7 @@ final class HttpAnswerTest {
                 "HTTP/1.1 404 Not Found\r\nTransfer-Encoding: chunked\r\n\r\n"
                         + "5\r\n{\"a\":\r\n2\r\n1}\r\n0\r\n\r\n"
             })
-    void anAnswerIsThereWithItsLastByteAndNotBefore(String text) {
+    void anAnswerIsThereWithItsLastByteAndNotBefore(String text) throws IOException {
         byte[] bytes = text.getBytes(StandardCharsets.US_ASCII);
         for (int length = 0; length < bytes.length; length++) {
             assertEquals(Optional.empty(), HttpAnswer.parse(bytes, length), "after " + length);

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * An HTTP request with its limits. Immutable, provided that the body is not modified.
@@ -60,88 +61,56 @@ public record Request(
 
     /** Returns a copy with one more header. */
     public Request withHeader(String name, String value) {
-        Map<String, String> more = new LinkedHashMap<>(headers);
-        more.put(name, value);
-        return new Request(
-                method,
-                target,
-                more,
-                body,
-                idempotent,
-                readTimeout,
-                headerTimeout,
-                timeout,
-                responseBytesMax);
+        return with(copy -> copy.headers.put(name, value));
     }
 
     /** Returns a copy with a body of the given media type. */
     public Request withBody(String type, byte[] bytes) {
-        Map<String, String> typed = withHeader("Content-Type", type).headers;
-        return new Request(
-                method,
-                target,
-                typed,
-                bytes,
-                idempotent,
-                readTimeout,
-                headerTimeout,
-                timeout,
-                responseBytesMax);
+        return withHeader("Content-Type", type).with(copy -> copy.body = bytes);
     }
 
     /** Returns a copy that may use a pooled connection and may be sent twice. */
     public Request asIdempotent() {
-        return new Request(
-                method,
-                target,
-                headers,
-                body,
-                true,
-                readTimeout,
-                headerTimeout,
-                timeout,
-                responseBytesMax);
+        return with(copy -> copy.idempotent = true);
     }
 
     /** Returns a copy that fails when the server is silent for the given time. */
     public Request withReadTimeout(Duration limit) {
-        return new Request(
-                method,
-                target,
-                headers,
-                body,
-                idempotent,
-                limit,
-                headerTimeout,
-                timeout,
-                responseBytesMax);
+        return with(copy -> copy.readTimeout = limit);
     }
 
     /** Returns a copy with a shorter limit for the response headers. */
     public Request withHeaderTimeout(Duration limit) {
-        return new Request(
-                method,
-                target,
-                headers,
-                body,
-                idempotent,
-                readTimeout,
-                limit,
-                timeout,
-                responseBytesMax);
+        return with(copy -> copy.headerTimeout = limit);
     }
 
     /** Returns a copy with another limit for the response body, in bytes. */
     public Request withResponseBytesMax(int limit) {
+        return with(copy -> copy.responseBytesMax = limit);
+    }
+
+    private Request with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
         return new Request(
                 method,
                 target,
-                headers,
-                body,
-                idempotent,
-                readTimeout,
-                headerTimeout,
+                copy.headers,
+                copy.body,
+                copy.idempotent,
+                copy.readTimeout,
+                copy.headerTimeout,
                 timeout,
-                limit);
+                copy.responseBytesMax);
+    }
+
+    /** A mutable copy of the components that can be changed. */
+    private final class Copy {
+        final Map<String, String> headers = new LinkedHashMap<>(headers());
+        byte[] body = body();
+        boolean idempotent = idempotent();
+        Duration readTimeout = readTimeout();
+        Duration headerTimeout = headerTimeout();
+        int responseBytesMax = responseBytesMax();
     }
 }

@@ -2,7 +2,14 @@ package io.quorate.transport.rafthttp;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import org.apache.hc.core5.http.MalformedChunkCodingException;
+import org.apache.hc.core5.http.MessageConstraintException;
+import org.apache.hc.core5.http.config.Http1Config;
+import org.apache.hc.core5.http.impl.io.ChunkedInputStream;
+import org.apache.hc.core5.http.impl.io.ContentLengthInputStream;
+
 import java.io.EOFException;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ProtocolException;
@@ -13,22 +20,27 @@ import java.net.ProtocolException;
  */
 final class Body extends InputStream {
     private static final int TEXT_BYTES_MAX = 4 << 10;
+    private static final Http1Config TRAILER_LIMITS =
+            Http1Config.custom()
+                    .setMaxHeaderCount(Head.FIELDS_MAX + 1)
+                    .setMaxLineLength(Head.LINE_BYTES_MAX)
+                    .build();
 
-    private final InputStream in;
+    private final InputStream content;
     private final byte[] one = new byte[1];
-    private boolean moreChunks;
-    private long left;
     private long bytesRead;
 
     Body(Head head, InputStream in) throws IOException {
-        this.in = in;
         String coding = head.field("Transfer-Encoding");
         String length = head.field("Content-Length");
-        moreChunks = !coding.isEmpty();
-        if (moreChunks && !(coding.equalsIgnoreCase("chunked") && length.isEmpty())) {
+        InputStream source = new FailAtEnd(in);
+        if (coding.isEmpty()) {
+            content = new ContentLengthInputStream(Head.unbuffered(), source, size(length));
+        } else if (coding.equalsIgnoreCase("chunked") && length.isEmpty()) {
+            content = new ChunkedInputStream(Head.unbuffered(), source, TRAILER_LIMITS);
+        } else {
             throw new ProtocolException("a body must have either a length or plain chunks");
         }
-        left = length.isEmpty() ? 0 : size(length, 10);
     }
 
     long bytesRead() {
@@ -48,33 +60,36 @@ final class Body extends InputStream {
     @Override
     public int read(byte[] target, int offset, int length) throws IOException {
         if (length == 0) return 0;
-        if (left == 0 && moreChunks) nextChunk();
-        if (left == 0) return -1;
-        int read = in.read(target, offset, (int) Math.min(length, left));
-        if (read < 0) throw new EOFException("the connection ended inside a body");
-        left -= read;
-        bytesRead += read;
-        return read;
-    }
-
-    private void nextChunk() throws IOException {
-        if (bytesRead > 0 && !Head.readLine(in).isEmpty()) {
-            throw new ProtocolException("a chunk is longer than it says");
-        }
-        left = size(Head.readLine(in).split(";", 2)[0], 16);
-        if (left == 0) {
-            Head.readFields(in);
-            moreChunks = false;
-        }
-    }
-
-    private static long size(String digits, int radix) throws ProtocolException {
         try {
-            long size = Long.parseLong(digits, radix);
+            int read = content.read(target, offset, length);
+            if (read > 0) bytesRead += read;
+            return read;
+        } catch (MalformedChunkCodingException | MessageConstraintException e) {
+            throw new ProtocolException(e.getMessage());
+        }
+    }
+
+    private static long size(String digits) throws ProtocolException {
+        try {
+            long size = digits.isEmpty() ? 0 : Long.parseLong(digits);
             if (size >= 0) return size;
         } catch (NumberFormatException e) {
             // It is refused like a negative one.
         }
         throw new ProtocolException("\"" + digits + "\" is no number of bytes");
+    }
+
+    /** Reports every truncation alike; HttpCore would accept a truncated last chunk. */
+    private static final class FailAtEnd extends FilterInputStream {
+        FailAtEnd(InputStream in) {
+            super(in);
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            int read = in.read(target, offset, length);
+            if (read < 0) throw new EOFException("the connection ended inside a body");
+            return read;
+        }
     }
 }

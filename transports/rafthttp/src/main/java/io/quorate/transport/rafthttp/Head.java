@@ -4,15 +4,28 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.quorate.api.text.MemberUrl;
 
+import org.apache.hc.core5.http.Header;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.MessageConstraintException;
+import org.apache.hc.core5.http.ParseException;
+import org.apache.hc.core5.http.impl.BasicHttpTransportMetrics;
+import org.apache.hc.core5.http.impl.io.AbstractMessageParser;
+import org.apache.hc.core5.http.impl.io.ChunkedOutputStream;
+import org.apache.hc.core5.http.impl.io.SessionInputBufferImpl;
+import org.apache.hc.core5.http.impl.io.SessionOutputBufferImpl;
+import org.apache.hc.core5.http.io.SessionInputBuffer;
+import org.apache.hc.core5.http.message.LazyLineParser;
+import org.apache.hc.core5.util.CharArrayBuffer;
+
 import java.io.EOFException;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.ProtocolException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * The head of an HTTP/1.1 request or answer.
@@ -24,8 +37,8 @@ record Head(String line, Map<String, String> fields) {
     /** No line is longer, so that a reader can go back over the first. */
     static final int LINE_BYTES_MAX = 8 << 10;
 
-    private static final int FIELDS_MAX = 64;
-    private static final Pattern STATUS = Pattern.compile("HTTP/1\\.[01] (\\d{3})( .*)?");
+    static final int FIELDS_MAX = 64;
+    private static final int CHUNK_HEADER_BYTES = 32;
 
     static Head request(String method, String path, MemberUrl url) {
         return new Head(method + " " + path + " HTTP/1.1", Map.of("Host", url.authority()));
@@ -50,8 +63,14 @@ record Head(String line, Map<String, String> fields) {
 
     /** The status of an answer; 0 when this is none. */
     int status() {
-        Matcher status = STATUS.matcher(line);
-        return status.matches() ? Integer.parseInt(status.group(1)) : 0;
+        if (!line.startsWith("HTTP/1.")) return 0;
+        var buffer = new CharArrayBuffer(line.length());
+        buffer.append(line);
+        try {
+            return LazyLineParser.INSTANCE.parseStatusLine(buffer).getStatusCode();
+        } catch (ParseException | IllegalArgumentException e) {
+            return 0;
+        }
     }
 
     byte[] bytes() {
@@ -60,38 +79,71 @@ record Head(String line, Map<String, String> fields) {
         return text.append("\r\n").toString().getBytes(ISO_8859_1);
     }
 
-    static Head read(InputStream in) throws IOException {
-        return new Head(readLine(in), readFields(in));
+    /**
+     * Writes this head and returns the stream for a chunked body. The caller ends a complete body
+     * with {@code finish} and {@code flush}, and never closes the stream: that would mark a
+     * truncated body as complete.
+     */
+    ChunkedOutputStream writeChunked(OutputStream out) throws IOException {
+        out.write(with("Transfer-Encoding", "chunked").bytes());
+        var buffer = new SessionOutputBufferImpl(CHUNK_HEADER_BYTES);
+        return new ChunkedOutputStream(buffer, out, Connection.BUFFER_BYTES);
     }
 
-    /** Reads up to the empty line, and past it. */
-    static Map<String, String> readFields(InputStream in) throws IOException {
+    static Head read(InputStream in) throws IOException {
+        String line = readLine(in);
         Map<String, String> fields = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        for (int count = 0; count <= FIELDS_MAX; count++) {
-            String line = readLine(in);
-            if (line.isEmpty()) return fields;
-            int colon = line.indexOf(':');
-            if (colon < 1) throw new ProtocolException("a header without a name");
-            fields.merge(
-                    line.substring(0, colon),
-                    line.substring(colon + 1).strip(),
-                    (first, next) -> first + "," + next);
+        try {
+            for (Header header :
+                    AbstractMessageParser.parseHeaders(
+                            unbuffered(),
+                            new TextInput(in),
+                            FIELDS_MAX + 1,
+                            LINE_BYTES_MAX,
+                            LazyLineParser.INSTANCE)) {
+                fields.merge(header.getName(), header.getValue(), (a, b) -> a + "," + b);
+            }
+        } catch (HttpException | MessageConstraintException e) {
+            throw new ProtocolException(e.getMessage());
         }
-        throw new ProtocolException("more than " + FIELDS_MAX + " headers");
+        return new Head(line, fields);
     }
 
     static String readLine(InputStream in) throws IOException {
-        StringBuilder line = new StringBuilder();
-        while (line.length() < LINE_BYTES_MAX) {
+        var line = new CharArrayBuffer(64);
+        try {
+            unbuffered().readLine(line, new TextInput(in));
+        } catch (MessageConstraintException e) {
+            throw new ProtocolException("a line of more than " + LINE_BYTES_MAX + " bytes");
+        }
+        return line.toString().stripTrailing();
+    }
+
+    /**
+     * Returns an HttpCore input buffer that never reads ahead. The connection has its own buffer,
+     * which it hands over to the peer port's HTTP server for requests other than Raft's.
+     */
+    static SessionInputBuffer unbuffered() {
+        return new SessionInputBufferImpl(
+                new BasicHttpTransportMetrics(), 1, 0, LINE_BYTES_MAX, null);
+    }
+
+    /** Fails at the end of the stream, and at the first byte of a binary protocol such as TLS. */
+    private static final class TextInput extends FilterInputStream {
+        TextInput(InputStream in) {
+            super(in);
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
             int next = in.read();
             if (next < 0) throw new EOFException("the other side closed the connection");
-            if (next == '\n') return line.toString().stripTrailing();
-            if (next < ' ' && next != '\r' && next != '\t') {
+            if (next < ' ' && next != '\r' && next != '\n' && next != '\t') {
                 throw new ProtocolException(
                         "bytes that are not HTTP; use the same scheme (http or https) and the same --transport for all members");
             }
-            line.append((char) next);
+            target[offset] = (byte) next;
+            return 1;
         }
-        throw new ProtocolException("a line of more than " + LINE_BYTES_MAX + " bytes");
     }
 }

@@ -4,7 +4,6 @@ import static java.net.HttpURLConnection.HTTP_OK;
 
 import io.quorate.transport.link.MessageQueue;
 
-import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -41,8 +40,8 @@ final class Outlet {
                     connection.awaitEnd();
                     end();
                 });
-        var chunks = new Chunks(Greeting.answer(local, HTTP_OK), connection.out());
-        var out = new DataOutputStream(new BufferedOutputStream(chunks, Connection.BUFFER_BYTES));
+        var chunks = Greeting.answer(local, HTTP_OK).writeChunked(connection.out());
+        var out = new DataOutputStream(chunks);
         out.flush();
         List<byte[]> batch = new ArrayList<>();
         try {

@@ -8,6 +8,8 @@ import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.TransportException;
 import io.quorate.transport.link.PeerUrls;
 
+import org.apache.hc.core5.http.impl.io.ChunkedOutputStream;
+
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -37,7 +39,7 @@ final class SnapshotPost extends OutputStream {
     private final CompletableFuture<Optional<IOException>> answer = new CompletableFuture<>();
 
     // Null before the first bytes.
-    private Chunks chunks;
+    private ChunkedOutputStream chunks;
 
     SnapshotPost(Local local, Peer peer, List<MemberUrl> urls, byte[] header) {
         this.local = local;
@@ -58,6 +60,7 @@ final class SnapshotPost extends OutputStream {
             body.writeTo(buffer);
             buffer.flush();
             chunks().finish();
+            chunks().flush();
             if (answer.join().isPresent()) throw answer.join().get();
         } catch (IOException | RuntimeException e) {
             // The refusal of the receiver says more than the broken pipe that follows it.
@@ -95,7 +98,7 @@ final class SnapshotPost extends OutputStream {
         local.metrics().sent(peer.memberId(), length);
     }
 
-    private Chunks chunks() throws IOException {
+    private ChunkedOutputStream chunks() throws IOException {
         if (urls.isEmpty()) throw PeerUrls.noneDialable();
         for (Iterator<MemberUrl> untried = urls.iterator(); chunks == null; ) {
             MemberUrl url = untried.next();
@@ -119,8 +122,8 @@ final class SnapshotPost extends OutputStream {
                 .start(() -> readAnswer(connection));
         Head request = Greeting.request(local, "POST", PATH, peer.memberId(), url);
         chunks =
-                new Chunks(
-                        request.with("Content-Type", "application/octet-stream"), connection.out());
+                request.with("Content-Type", "application/octet-stream")
+                        .writeChunked(connection.out());
         Raftpb.write(new DataOutputStream(chunks), header);
     }
 

@@ -37,9 +37,10 @@ class ProtocolFuzzTest {
 
     private static byte[] throughChunks(byte[] body) throws IOException {
         var out = new ByteArrayOutputStream();
-        var chunks = new Chunks(Head.answer(200), out);
+        var chunks = Head.answer(200).writeChunked(out);
         chunks.write(body);
         chunks.finish();
+        chunks.flush();
         InputStream in = new ByteArrayInputStream(out.toByteArray());
         return new Body(Head.read(in), in).readAllBytes();
     }
