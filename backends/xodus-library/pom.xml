@@ -42,7 +42,7 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
-    <!-- Xodus logs through SLF4J; this hands it to java.util.logging, where the launcher picks it up. -->
+    <!-- Xodus logs through SLF4J; this forwards to java.util.logging. The launcher uses Logback instead. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-jdk14</artifactId>

@@ -43,6 +43,14 @@
       <artifactId>snakeyaml-engine</artifactId>
     </dependency>
     <dependency>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>jul-to-slf4j</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-engine-console</artifactId>
       <scope>runtime</scope>
@@ -66,6 +74,13 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-backends-xodus</artifactId>
       <scope>runtime</scope>
+      <exclusions>
+        <!-- Logback is the SLF4J provider here. -->
+        <exclusion>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-jdk14</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

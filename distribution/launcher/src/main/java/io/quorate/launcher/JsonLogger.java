@@ -1,9 +1,9 @@
 package io.quorate.launcher;
 
+import org.slf4j.spi.LoggingEventBuilder;
+
 import java.text.MessageFormat;
-import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.ResourceBundle;
 
 /**
@@ -12,25 +12,12 @@ import java.util.ResourceBundle;
  * they call information is logged at level debug only.
  */
 final class JsonLogger implements System.Logger {
-    private static final String OWN = "io.quorate";
-
-    /** The one part of etcd that speaks under a name of its own, and does so here. */
-    private static final String RAFT = "io.quorate.engine.raft";
-
     private final String name;
-    private final Log log;
-    private final boolean own;
-    private final Optional<String> shown;
+    private final org.slf4j.Logger logger;
 
     JsonLogger(String name, Log log) {
         this.name = name;
-        this.log = log;
-        this.own = name.startsWith(OWN);
-        this.shown = name.equals(RAFT) ? Optional.of("raft") : shown(name, own);
-    }
-
-    private static Optional<String> shown(String name, boolean own) {
-        return own ? Optional.empty() : Optional.of(name);
+        this.logger = log.logger(name);
     }
 
     @Override
@@ -40,9 +27,7 @@ final class JsonLogger implements System.Logger {
 
     @Override
     public boolean isLoggable(Level level) {
-        if (level == Level.OFF) return false;
-        boolean quiet = !own && level.compareTo(Level.WARNING) < 0;
-        return log.enabled(quiet ? Log.Level.DEBUG : translate(level));
+        return level != Level.OFF && logger.isEnabledForLevel(translate(level));
     }
 
     @Override
@@ -56,24 +41,24 @@ final class JsonLogger implements System.Logger {
         if (parameters != null
                 && parameters.length == 1
                 && parameters[0] instanceof Map<?, ?> fields) {
-            Map<String, Object> copy = new LinkedHashMap<>();
-            fields.forEach((key, value) -> copy.put(String.valueOf(key), value));
-            write(level, format, copy, null);
+            write(level, format, fields, null);
         } else {
             write(level, formatted(localized(bundle, format), parameters), Map.of(), null);
         }
     }
 
-    private void write(Level level, String message, Map<String, Object> fields, Throwable thrown) {
-        log.log(translate(level), shown, String.valueOf(message), fields, thrown);
+    private void write(Level level, String message, Map<?, ?> fields, Throwable thrown) {
+        LoggingEventBuilder event = logger.atLevel(translate(level)).setCause(thrown);
+        fields.forEach((key, value) -> event.addKeyValue(String.valueOf(key), value));
+        event.log(message);
     }
 
-    private static Log.Level translate(Level level) {
+    private static org.slf4j.event.Level translate(Level level) {
         return switch (level) {
-            case ALL, TRACE, DEBUG -> Log.Level.DEBUG;
-            case INFO -> Log.Level.INFO;
-            case WARNING -> Log.Level.WARN;
-            case ERROR, OFF -> Log.Level.ERROR;
+            case ALL, TRACE, DEBUG -> org.slf4j.event.Level.DEBUG;
+            case INFO -> org.slf4j.event.Level.INFO;
+            case WARNING -> org.slf4j.event.Level.WARN;
+            case ERROR, OFF -> org.slf4j.event.Level.ERROR;
         };
     }
 

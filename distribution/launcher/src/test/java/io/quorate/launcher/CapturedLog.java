@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 /** A log whose lines a test can look at. */
 final class CapturedLog {
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    private final Log log = new Log(bytes);
+    private final Log log = new Log(Log.newContext(), bytes);
 
     Log log() {
         return log;

@@ -11,6 +11,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.ByteArrayOutputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -90,7 +92,7 @@ class LogTest {
     @Tag("PK-17")
     void consoleLinesAndFilesAsOutputs() throws IOException {
         Path file = directory.resolve("log");
-        Log log = new Log(new java.io.ByteArrayOutputStream());
+        Log log = captured.log();
         log.configure(CONSOLE, List.of(file.toString()), Optional.empty());
         log.info("started", "args", List.of("a", "b"), "n", 1);
         String line = java.nio.file.Files.readString(file);
@@ -111,6 +113,53 @@ class LogTest {
         assertEquals(
                 "unrecognized level: \"zzz\"",
                 assertThrows(ConfigException.class, () -> Log.Level.parse("zzz")).getMessage());
+    }
+
+    @Test
+    void onlyFatalEventsAreLoggedAboveLevelError() {
+        Log log = captured.log();
+        log.configure(
+                new Log.Settings(Log.Level.PANIC, Log.Format.JSON), List.of(), Optional.empty());
+        log.error("dropped");
+        log.logger("library").error("dropped");
+        log.fatal("stopping");
+        assertFalse(captured.has("dropped"));
+        assertTrue(captured.has("\"level\":\"fatal\"", "\"msg\":\"stopping\""));
+        assertFalse(captured.has("\"logger\""));
+    }
+
+    @Test
+    void slf4jEventsHaveTheirArgumentsCauseAndCaller() {
+        captured.log().logger("library").warn("took {} ms", 5, new IOException("slow"));
+        assertTrue(
+                captured.has(
+                        "\"logger\":\"library\",\"caller\":\"launcher/LogTest.java:",
+                        "\"msg\":\"took 5 ms\",\"error\":\"slow\"}"),
+                captured.text());
+    }
+
+    @Test
+    void loggingResumesAfterAFailedWrite() {
+        var written = new ByteArrayOutputStream();
+        var failsOnce =
+                new FilterOutputStream(written) {
+                    private boolean failed;
+
+                    @Override
+                    public void write(int b) throws IOException {
+                        if (failed) {
+                            super.write(b);
+                        } else {
+                            failed = true;
+                            throw new IOException("no space left on device");
+                        }
+                    }
+                };
+        Log log = new Log(Log.newContext(), failsOnce);
+        log.info("lost");
+        log.info("written");
+        assertEquals(1, written.toString().lines().count());
+        assertTrue(written.toString().contains("\"msg\":\"written\""));
     }
 
     @Test
