@@ -95,6 +95,7 @@
     <nimbus.version>10.10</nimbus.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <logback.version>1.6.8</logback.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <snakeyaml.version>3.2</snakeyaml.version>
     <spring.security.version>7.1.1</spring.security.version>
     <hazelcast.version>5.7.0</hazelcast.version>
@@ -326,6 +327,11 @@
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
         <groupId>org.snakeyaml</groupId>

@@ -14,7 +14,8 @@
 
   <properties>
     <!-- The futures of grpc-java's generated stubs are Guava's; only tests call such stubs. -->
-    <test.jvm.args>--add-modules java.net.http --add-reads io.quorate.api.listener=com.google.common,io.helidon.webserver.grpc,io.helidon.webserver.http2,java.net.http</test.jvm.args>
+    <!-- The tests call SelfSigned, and Surefire puts Bouncy Castle on the class path. -->
+    <test.jvm.args>--add-reads io.quorate.api.tls=ALL-UNNAMED --add-modules java.net.http --add-reads io.quorate.api.listener=com.google.common,io.helidon.webserver.grpc,io.helidon.webserver.http2,java.net.http</test.jvm.args>
   </properties>
 
   <dependencies>

@@ -18,6 +18,10 @@
       <artifactId>quorate-api-text</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-distribution-fuzz</artifactId>
       <scope>test</scope>

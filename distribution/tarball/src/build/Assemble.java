@@ -1,3 +1,4 @@
+import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -13,9 +14,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Executors;
+import java.util.function.Predicate;
 import java.util.jar.JarFile;
+import java.util.jar.Manifest;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
 
 /**
  * Turns the folder with the jars into the distribution: scripts and configuration beside {@code
@@ -45,12 +49,40 @@ public final class Assemble {
         }
         Files.copy(license, home.resolve("LICENSE"), StandardCopyOption.REPLACE_EXISTING);
         licenses(List.of(home.resolve("lib"), home.resolve("maven")), home.resolve("licenses"));
+        for (Path jar : jars(home.resolve("lib"))) removeSignature(jar);
         sum(home.resolve("lib"));
         for (Path file : files(home)) Files.setLastModifiedTime(file, time);
         if (args[5].equals("folder")) return;
 
         pack(home, recipe, args[5].equals("all"));
         recordCaches(home);
+    }
+
+    /**
+     * Rewrites a signed jar without its signature. The JVM verifies every signed jar on the module
+     * path at each start, used or not, which takes about 0.3 s for Bouncy Castle.
+     */
+    private static void removeSignature(Path jar) throws IOException {
+        Predicate<ZipEntry> isSignature =
+                entry -> entry.getName().matches("META-INF/[^/]+\\.(SF|RSA|DSA|EC)");
+        Path unsigned = jar.resolveSibling(jar.getFileName() + ".tmp");
+        try (JarFile in = new JarFile(jar.toFile(), false)) {
+            if (in.stream().noneMatch(isSignature)) return;
+            Manifest manifest = in.getManifest();
+            manifest.getEntries().clear();
+            try (var out =
+                    new ZipOutputStream(
+                            new BufferedOutputStream(Files.newOutputStream(unsigned)))) {
+                for (ZipEntry entry : in.stream().filter(isSignature.negate()).toList()) {
+                    ZipEntry copy = new ZipEntry(entry.getName());
+                    copy.setTimeLocal(entry.getTimeLocal());
+                    out.putNextEntry(copy);
+                    if (entry.getName().equals(JarFile.MANIFEST_NAME)) manifest.write(out);
+                    else in.getInputStream(entry).transferTo(out);
+                }
+            }
+        }
+        Files.move(unsigned, jar, StandardCopyOption.REPLACE_EXISTING);
     }
 
     /** Tells the scripts that jars have changed which are as old, and named, as those before. */
@@ -156,6 +188,9 @@ public final class Assemble {
                             Map.entry("j2objc", "Apache-2.0"),
                             Map.entry("kotlin", "Apache-2.0"),
                             Map.entry("slf4j", "MIT"),
+                            Map.entry("bcpkix", "MIT"),
+                            Map.entry("bcprov", "MIT"),
+                            Map.entry("bcutil", "MIT"),
                             Map.entry("jspecify", "Apache-2.0"),
                             Map.entry("jsr305", "BSD-3-Clause"),
                             Map.entry("httpcore5", "Apache-2.0"),

@@ -2,6 +2,9 @@
 module io.quorate.api.tls {
     requires io.quorate.api.text;
     requires java.naming;
+    // Modules that call SelfSigned require these; etcdctl and the gateway start faster without.
+    requires static org.bouncycastle.pkix;
+    requires static org.bouncycastle.provider;
 
     exports io.quorate.api.tls;
 }

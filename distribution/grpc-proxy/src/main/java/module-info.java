@@ -7,6 +7,8 @@ module io.quorate.proxy {
     requires io.quorate.api.http;
     requires io.quorate.api.text;
     requires io.quorate.engine.metrics;
+    // For SelfSigned.
+    requires org.bouncycastle.pkix;
 
     exports io.quorate.proxy;
 }

@@ -20,6 +20,8 @@ module io.quorate.engine.server {
     requires io.quorate.engine.metrics;
     requires io.quorate.engine.pages;
     requires io.quorate.spi.discovery;
+    // For SelfSigned.
+    requires org.bouncycastle.pkix;
 
     exports io.quorate.engine.server;
 

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import java.util.zip.ZipFile;
 
 /** What the jars that users download say of themselves. */
 class ModulesTest {
@@ -105,6 +106,20 @@ class ModulesTest {
         String output = new String(java.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertEquals(0, java.waitFor(), output);
         assertEquals("", output);
+    }
+
+    /** The JVM would verify a signed jar at every start. */
+    @Test
+    void noJarOnTheModulePathIsSigned() throws IOException {
+        try (var jars = Files.newDirectoryStream(Binaries.home().resolve("lib"), "*.jar")) {
+            for (Path jar : jars) {
+                try (ZipFile zip = new ZipFile(jar.toFile())) {
+                    assertTrue(
+                            zip.stream().noneMatch(entry -> entry.getName().endsWith(".SF")),
+                            jar.toString());
+                }
+            }
+        }
     }
 
     @Test

@@ -98,7 +98,7 @@ public final class Warmup {
     /** Some of the commands with TLS, by a certificate that is there no longer than they run. */
     private static void secured() throws IOException, GeneralSecurityException {
         Path folder = Files.createTempDirectory("etcdctl-warmup");
-        SelfSigned.Pair keys = SelfSigned.in(folder, List.of("127.0.0.1"), 1);
+        SelfSigned.Pair keys = WarmupCertificate.create(folder);
         TlsContexts contexts = new TlsContexts(TlsFiles.of(keys), TlsRange.DEFAULT);
         try (ServerSocket listener = listener()) {
             Thread.ofVirtual().start(() -> serve(listener, socket -> secured(socket, contexts)));

@@ -35,7 +35,7 @@ final class Draft {
                     rsa("SHA224withRSA", 14),
                     ecdsa("SHA1withECDSA", "1"),
                     ecdsa("SHA256withECDSA", "3.2"),
-                    Map.entry("Ed25519", Der.sequence(Der.oid("1.3.101.112"))));
+                    Map.entry("Ed25519", Der.sequence(TestDer.oid("1.3.101.112"))));
 
     private static int serials = 0x1000;
 
@@ -65,11 +65,11 @@ final class Draft {
     }
 
     private static Map.Entry<String, byte[]> rsa(String name, int number) {
-        return Map.entry(name, Der.sequence(Der.oid("1.2.840.113549.1.1." + number), NULL));
+        return Map.entry(name, Der.sequence(TestDer.oid("1.2.840.113549.1.1." + number), NULL));
     }
 
     private static Map.Entry<String, byte[]> ecdsa(String name, String number) {
-        return Map.entry(name, Der.sequence(Der.oid("1.2.840.10045.4." + number)));
+        return Map.entry(name, Der.sequence(TestDer.oid("1.2.840.10045.4." + number)));
     }
 
     static KeyPair keys(String algorithm, int bits) {
@@ -121,29 +121,30 @@ final class Draft {
         byte[] octets = Der.octets(value);
         extensions.add(
                 critical
-                        ? Der.sequence(Der.oid(oid), Der.yes(), octets)
-                        : Der.sequence(Der.oid(oid), octets));
+                        ? Der.sequence(TestDer.oid(oid), TestDer.yes(), octets)
+                        : Der.sequence(TestDer.oid(oid), octets));
         return this;
     }
 
     /** May sign certificates. */
     Draft authority() {
-        return extension("2.5.29.19", true, Der.sequence(Der.yes()));
+        return extension("2.5.29.19", true, Der.sequence(TestDer.yes()));
     }
 
     /** As above, with so many others below it. */
     Draft authority(int below) {
-        byte[] length = Der.integer(BigInteger.valueOf(below));
-        return extension("2.5.29.19", true, Der.sequence(Der.yes(), length));
+        byte[] length = TestDer.integer(BigInteger.valueOf(below));
+        return extension("2.5.29.19", true, Der.sequence(TestDer.yes(), length));
     }
 
     Draft uses(int bits) {
-        return extension("2.5.29.15", true, Der.bits(Integer.numberOfTrailingZeros(bits), bits));
+        return extension(
+                "2.5.29.15", true, TestDer.bits(Integer.numberOfTrailingZeros(bits), bits));
     }
 
     Draft purposes(String... oids) {
         List<byte[]> all = new ArrayList<>();
-        for (String oid : oids) all.add(Der.oid(oid));
+        for (String oid : oids) all.add(TestDer.oid(oid));
         return extension("2.5.29.37", false, Der.sequence(all.toArray(byte[][]::new)));
     }
 
@@ -197,13 +198,13 @@ final class Draft {
                             version == 1
                                     ? new byte[0]
                                     : Der.tagged(
-                                            0xa0, Der.integer(BigInteger.valueOf(version - 1))),
-                            Der.integer(serial),
+                                            0xa0, TestDer.integer(BigInteger.valueOf(version - 1))),
+                            TestDer.integer(serial),
                             with,
                             issuer.name,
                             Der.sequence(
-                                    Der.time(now.plusDays(fromDays)),
-                                    Der.time(now.plusDays(toDays))),
+                                    TestDer.time(now.plusDays(fromDays)),
+                                    TestDer.time(now.plusDays(toDays))),
                             distinguished(),
                             keys.getPublic().getEncoded(),
                             extensions.isEmpty()
@@ -222,7 +223,7 @@ final class Draft {
     }
 
     private byte[] distinguished() {
-        return Der.sequence(Der.set(Der.sequence(Der.oid("2.5.4.3"), Der.utf8(name))));
+        return Der.sequence(TestDer.set(Der.sequence(TestDer.oid("2.5.4.3"), TestDer.utf8(name))));
     }
 
     private byte[] identifier(KeyPair signer) throws GeneralSecurityException, IOException {
@@ -237,7 +238,7 @@ final class Draft {
         if (saltBytes == 0) return ALGORITHMS.get(algorithm);
         AlgorithmParameters parameters = AlgorithmParameters.getInstance("RSASSA-PSS");
         parameters.init(pssParameters());
-        return Der.sequence(Der.oid("1.2.840.113549.1.1.10"), parameters.getEncoded());
+        return Der.sequence(TestDer.oid("1.2.840.113549.1.1.10"), parameters.getEncoded());
     }
 
     private PSSParameterSpec pssParameters() {

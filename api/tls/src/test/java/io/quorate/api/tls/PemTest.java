@@ -35,9 +35,9 @@ final class PemTest {
         byte[] pkcs1 = Der.field(RSA.getEncoded(), 4).orElseThrow();
         byte[] sec1 =
                 Der.sequence(
-                        Der.integer(BigInteger.ONE),
+                        TestDer.integer(BigInteger.ONE),
                         Der.octets(EC.getS().toByteArray()),
-                        Der.tagged(0xa0, Der.oid("1.2.840.10045.3.1.7")));
+                        Der.tagged(0xa0, TestDer.oid("1.2.840.10045.3.1.7")));
 
         assertArrayEquals(RSA.getEncoded(), key(Pem.block(label, pkcs1)).getEncoded());
         assertArrayEquals(RSA.getEncoded(), key(Pem.block(label, RSA.getEncoded())).getEncoded());
@@ -117,7 +117,7 @@ final class PemTest {
 
     private static byte[] integers(BigInteger... values) {
         var out = new ByteArrayOutputStream();
-        for (BigInteger value : values) out.writeBytes(Der.integer(value));
+        for (BigInteger value : values) out.writeBytes(TestDer.integer(value));
         return out.toByteArray();
     }
 

@@ -16,7 +16,7 @@ import java.util.Optional;
 
 /** Signs certificates and revokes them. */
 final class TestAuthority {
-    private static final byte[] ALGORITHM = Der.sequence(Der.oid("1.2.840.10045.4.3.2"));
+    private static final byte[] ALGORITHM = Der.sequence(TestDer.oid("1.2.840.10045.4.3.2"));
 
     private final Path folder;
     private final KeyPair own = keys();
@@ -27,7 +27,10 @@ final class TestAuthority {
         this.folder = folder;
         this.name = name("test authority");
         byte[] mayIssue =
-                Der.sequence(Der.oid("2.5.29.19"), Der.yes(), Der.octets(Der.sequence(Der.yes())));
+                Der.sequence(
+                        TestDer.oid("2.5.29.19"),
+                        TestDer.yes(),
+                        Der.octets(Der.sequence(TestDer.yes())));
         byte[] signed = certificate(name, own, mayIssue);
         Files.writeString(certificate(), Pem.block("CERTIFICATE", signed));
     }
@@ -55,7 +58,7 @@ final class TestAuthority {
         byte[][] extensions =
                 hosts.length == 0
                         ? new byte[0][]
-                        : new byte[][] {Der.sequence(Der.oid("2.5.29.17"), alternatives)};
+                        : new byte[][] {Der.sequence(TestDer.oid("2.5.29.17"), alternatives)};
         Path certificate = folder.resolve(file + ".pem");
         byte[] signed = certificate(name(commonName), keys, extensions);
         Files.writeString(certificate, Pem.block("CERTIFICATE", signed));
@@ -82,16 +85,16 @@ final class TestAuthority {
         for (TlsFiles files : revoked) {
             BigInteger number =
                     Pem.certificates(files.certificate().get()).getFirst().getSerialNumber();
-            entries.add(Der.sequence(Der.integer(number), Der.time(now)));
+            entries.add(Der.sequence(TestDer.integer(number), TestDer.time(now)));
         }
         byte[] all = entries.isEmpty() ? new byte[0] : Der.sequence(entries.toArray(byte[][]::new));
         byte[] list =
                 Der.sequence(
-                        Der.integer(BigInteger.ONE),
+                        TestDer.integer(BigInteger.ONE),
                         ALGORITHM,
                         name,
-                        Der.time(now),
-                        Der.time(now.plusDays(1)),
+                        TestDer.time(now),
+                        TestDer.time(now.plusDays(1)),
                         all);
         Path file = folder.resolve("crl.der");
         Files.write(file, sign(list));
@@ -103,11 +106,12 @@ final class TestAuthority {
         ZonedDateTime now = ZonedDateTime.now();
         return sign(
                 Der.sequence(
-                        Der.tagged(0xa0, Der.integer(BigInteger.TWO)),
-                        Der.integer(BigInteger.valueOf(serial++)),
+                        Der.tagged(0xa0, TestDer.integer(BigInteger.TWO)),
+                        TestDer.integer(BigInteger.valueOf(serial++)),
                         ALGORITHM,
                         name,
-                        Der.sequence(Der.time(now.minusHours(1)), Der.time(now.plusDays(2))),
+                        Der.sequence(
+                                TestDer.time(now.minusHours(1)), TestDer.time(now.plusDays(2))),
                         subject,
                         keys.getPublic().getEncoded(),
                         extensions.length == 0
@@ -123,7 +127,8 @@ final class TestAuthority {
     }
 
     private static byte[] name(String commonName) {
-        return Der.sequence(Der.set(Der.sequence(Der.oid("2.5.4.3"), Der.utf8(commonName))));
+        return Der.sequence(
+                TestDer.set(Der.sequence(TestDer.oid("2.5.4.3"), TestDer.utf8(commonName))));
     }
 
     private static KeyPair keys() throws GeneralSecurityException {

@@ -60,7 +60,7 @@ class TlsFuzzTest {
                 Der.sequence(
                         new byte[] {2, 1, 1},
                         Der.octets(new byte[] {1}),
-                        Der.tagged(0xa0, Der.oid("1.2.840.10045.3.1.7")),
+                        Der.tagged(0xa0, TestDer.oid("1.2.840.10045.3.1.7")),
                         Der.tagged(
                                 0xa1,
                                 Der.tagged(

@@ -140,7 +140,8 @@ record Head(String line, Map<String, String> fields) {
             if (next < 0) throw new EOFException("the other side closed the connection");
             if (next < ' ' && next != '\r' && next != '\n' && next != '\t') {
                 throw new ProtocolException(
-                        "bytes that are not HTTP; use the same scheme (http or https) and the same --transport for all members");
+                        "bytes that are not HTTP; use the same scheme (http or https) and the same"
+                                + " --transport for all members");
             }
             target[offset] = (byte) next;
             return 1;

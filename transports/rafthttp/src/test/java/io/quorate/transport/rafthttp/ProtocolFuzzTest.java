@@ -32,7 +32,13 @@ class ProtocolFuzzTest {
                 "POST /raft HTTP/1.1\r\n" + sender + "Content-Length: 2\r\n\r\nab",
                 "HTTP/1.1 200 OK\r\n"
                         + sender
-                        + "Transfer-Encoding: chunked\r\n\r\n1;x\r\na\r\n2\r\nbc\r\n0\r\nA: b\r\n\r\n");
+                        + "Transfer-Encoding: chunked\r\n\r\n"
+                        + "1;x\r\n"
+                        + "a\r\n"
+                        + "2\r\n"
+                        + "bc\r\n"
+                        + "0\r\n"
+                        + "A: b\r\n\r\n");
     }
 
     private static byte[] throughChunks(byte[] body) throws IOException {
