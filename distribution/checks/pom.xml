@@ -15,7 +15,7 @@
   <properties>
     <quorate.home>${maven.multiModuleProjectDirectory}/distribution/tarball/target/quorate</quorate.home>
     <!-- Test classes run in this many JVMs, because they often wait for the processes that they start. At most 8 (ports). -->
-    <forkCount>3</forkCount>
+    <forkCount>2</forkCount>
     <!-- The example plugins are built with the same Maven and the same local repository. -->
     <test.jvm.args>-Dquorate.fork=${surefire.forkNumber} "-Dquorate.home=${quorate.home}"
       "-Dquorate.base=${maven.multiModuleProjectDirectory}" -Dquorate.version=${project.version}
