@@ -108,7 +108,6 @@
     <slf4j.version>2.0.18</slf4j.version>
     <junit.version>6.1.3</junit.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <bouncycastle.version>1.87</bouncycastle.version>
     <jmh.version>1.37</jmh.version>
     <jetcd.version>0.8.7</jetcd.version>
     <google-java-format.version>2.0.0</google-java-format.version>
@@ -678,11 +677,6 @@
         <groupId>org.jspecify</groupId>
         <artifactId>jspecify</artifactId>
         <version>${jspecify.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.bouncycastle</groupId>
-        <artifactId>bcpkix-jdk18on</artifactId>
-        <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
