@@ -18,62 +18,60 @@
 
   <modules>
     <module>api/proto</module>
-    <module>api/text</module>
+    <module>api/internal/common</module>
     <module>api/json</module>
-    <module>api/grpc</module>
-    <module>api/tls</module>
-    <module>api/http-client</module>
-    <module>api/listener</module>
-    <module>api/gateway</module>
-    <module>api/rest</module>
+    <module>api/internal/http-core</module>
+    <module>api/internal/tls</module>
+    <module>api/internal/http-client</module>
+    <module>api/internal/http-server</module>
+    <module>api/grpc-gateway</module>
+    <module>api/internal/jersey</module>
     <module>api/client</module>
-    <module>api/dns</module>
+    <module>api/internal/dns</module>
     <module>spi/plugin</module>
     <module>spi/storage</module>
     <module>spi/transport</module>
     <module>spi/discovery</module>
     <module>spi/audit</module>
-    <module>engine/metrics</module>
-    <module>engine/calls</module>
+    <module>api/internal/metrics</module>
+    <module>engine/services/common</module>
     <module>engine/raft</module>
-    <module>engine/tree</module>
+    <module>engine/v2store</module>
     <module>engine/state</module>
-    <module>engine/datadir</module>
-    <module>engine/bolt</module>
-    <module>engine/tokens</module>
+    <module>engine/etcd-formats</module>
+    <module>engine/auth</module>
     <module>engine/node</module>
-    <module>engine/grpc</module>
-    <module>engine/pages</module>
-    <module>engine/front</module>
-    <module>engine/console</module>
-    <module>engine/v2</module>
+    <module>engine/services/v3</module>
+    <module>engine/services/http</module>
+    <module>engine/services/console</module>
+    <module>engine/services/v2</module>
     <module>engine/server</module>
     <!-- For tests only, but Maven resolves test dependencies in the quick build too. -->
     <module>engine/testing/fixtures</module>
     <module>backends/memory</module>
     <module>backends/file</module>
-    <module>backends/xodus-library</module>
+    <module>backends/xodus-shaded</module>
     <module>backends/xodus</module>
-    <module>transports/link</module>
+    <module>transports/common</module>
     <module>transports/tcp</module>
     <module>transports/http2</module>
     <module>transports/rafthttp</module>
     <module>discovery/static</module>
     <module>discovery/dns</module>
     <module>discovery/token</module>
-    <module>discovery/service</module>
-    <module>distribution/launcher</module>
-    <module>distribution/cli</module>
+    <module>engine/services/discovery-registry</module>
+    <module>distribution/programs/etcd</module>
+    <module>distribution/programs/cli-core</module>
     <!-- For tests only, but Maven resolves test dependencies in the quick build too. -->
-    <module>distribution/fuzz</module>
-    <module>distribution/plugins</module>
-    <module>distribution/artifacts</module>
-    <module>distribution/gateway</module>
-    <module>distribution/grpc-proxy</module>
-    <module>distribution/etcdctl</module>
-    <module>distribution/etcdutl</module>
-    <module>distribution/packager</module>
-    <module>distribution/tarball</module>
+    <module>distribution/testing/fuzz</module>
+    <module>distribution/programs/plugin-manager</module>
+    <module>distribution/programs/maven-resolver</module>
+    <module>distribution/programs/tcp-gateway</module>
+    <module>distribution/programs/grpc-proxy</module>
+    <module>distribution/programs/etcdctl</module>
+    <module>distribution/programs/etcdutl</module>
+    <module>distribution/packaging/packager</module>
+    <module>distribution/packaging/tarball</module>
   </modules>
 
   <!-- Every version of the build stands here and nowhere else. -->
@@ -439,12 +437,12 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-cli</artifactId>
+        <artifactId>quorate-distribution-cli-core</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-plugins</artifactId>
+        <artifactId>quorate-distribution-plugin-manager</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -454,12 +452,12 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-artifacts</artifactId>
+        <artifactId>quorate-distribution-maven-resolver</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-gateway</artifactId>
+        <artifactId>quorate-distribution-tcp-gateway</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -495,7 +493,7 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-api-grpc</artifactId>
+        <artifactId>quorate-api-http-core</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -515,22 +513,22 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-api-text</artifactId>
+        <artifactId>quorate-api-common</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-api-listener</artifactId>
+        <artifactId>quorate-api-http-server</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-api-gateway</artifactId>
+        <artifactId>quorate-api-grpc-gateway</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-api-rest</artifactId>
+        <artifactId>quorate-api-jersey</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -560,7 +558,7 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-transports-link</artifactId>
+        <artifactId>quorate-transports-common</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -580,7 +578,7 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-discovery-service</artifactId>
+        <artifactId>quorate-engine-discovery-registry</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -615,7 +613,7 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-metrics</artifactId>
+        <artifactId>quorate-api-metrics</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -630,27 +628,22 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-datadir</artifactId>
+        <artifactId>quorate-engine-etcd-formats</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-tree</artifactId>
+        <artifactId>quorate-engine-v2store</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-bolt</artifactId>
+        <artifactId>quorate-engine-auth</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-tokens</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-calls</artifactId>
+        <artifactId>quorate-engine-services-common</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -670,7 +663,7 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-testing-fixtures</artifactId>
+        <artifactId>quorate-engine-fixtures</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -680,22 +673,17 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-checker</artifactId>
+        <artifactId>quorate-engine-history-checker</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-grpc</artifactId>
+        <artifactId>quorate-engine-v3</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-pages</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-front</artifactId>
+        <artifactId>quorate-engine-http</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -725,7 +713,7 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-backends-xodus-library</artifactId>
+        <artifactId>quorate-backends-xodus-shaded</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -735,7 +723,7 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-launcher</artifactId>
+        <artifactId>quorate-distribution-etcd</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -773,6 +761,17 @@
               <arg>-J-XX:+UseSerialGC</arg>
             </compilerArgs>
           </configuration>
+          <executions>
+            <execution>
+              <id>default-testCompile</id>
+              <configuration>
+                <compilerArgs combine.children="append">
+                  <!-- Tests are compiled into the module's exported packages, but are not part of its API. -->
+                  <arg>-Xlint:-exports</arg>
+                </compilerArgs>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <!-- Unit tests: classes named *Test. -->
@@ -996,14 +995,14 @@
         <module>spi/transport-tck</module>
         <module>spi/discovery-tck</module>
         <module>transports/hazelcast</module>
-        <module>engine/checker</module>
-        <module>engine/simulator</module>
+        <module>engine/testing/history-checker</module>
+        <module>engine/testing/simulator</module>
         <module>distribution/bom</module>
         <module>distribution/embedded</module>
         <module>distribution/embedded-junit</module>
-        <module>distribution/benchmarks</module>
-        <module>distribution/microbenchmarks</module>
-        <module>distribution/checks</module>
+        <module>distribution/testing/benchmarks</module>
+        <module>distribution/testing/jmh</module>
+        <module>distribution/testing/e2e</module>
       </modules>
     </profile>
     <profile>

@@ -19,7 +19,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-backends-xodus-library</artifactId>
+      <artifactId>quorate-backends-xodus-shaded</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -57,7 +57,7 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-transports-link</artifactId>
+        <artifactId>quorate-transports-common</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

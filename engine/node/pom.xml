@@ -27,11 +27,11 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-tokens</artifactId>
+      <artifactId>quorate-engine-auth</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-metrics</artifactId>
+      <artifactId>quorate-api-metrics</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -47,7 +47,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-text</artifactId>
+      <artifactId>quorate-api-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -28,27 +28,27 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-gateway</artifactId>
+      <artifactId>quorate-api-grpc-gateway</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-listener</artifactId>
+      <artifactId>quorate-api-http-server</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-text</artifactId>
+      <artifactId>quorate-api-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-grpc</artifactId>
+      <artifactId>quorate-engine-v3</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-pages</artifactId>
+      <artifactId>quorate-engine-http</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-front</artifactId>
+      <artifactId>quorate-engine-services-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -56,19 +56,11 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-bolt</artifactId>
+      <artifactId>quorate-engine-etcd-formats</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-datadir</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-metrics</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-calls</artifactId>
+      <artifactId>quorate-api-metrics</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -84,7 +76,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-discovery-service</artifactId>
+      <artifactId>quorate-engine-discovery-registry</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -19,11 +19,11 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-text</artifactId>
+      <artifactId>quorate-api-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-tree</artifactId>
+      <artifactId>quorate-engine-v2store</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -41,7 +41,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-checker</artifactId>
+      <artifactId>quorate-engine-history-checker</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

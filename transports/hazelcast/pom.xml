@@ -26,7 +26,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-transports-link</artifactId>
+      <artifactId>quorate-transports-common</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>

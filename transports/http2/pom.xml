@@ -19,11 +19,11 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-transports-link</artifactId>
+      <artifactId>quorate-transports-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-grpc</artifactId>
+      <artifactId>quorate-api-http-core</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

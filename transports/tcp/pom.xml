@@ -19,7 +19,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-transports-link</artifactId>
+      <artifactId>quorate-transports-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

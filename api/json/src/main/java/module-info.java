@@ -1,7 +1,7 @@
 /** The one JSON mapping of the v3 API. */
 module io.quorate.api.json {
     requires transitive io.quorate.api.proto;
-    requires transitive io.quorate.api.text;
+    requires transitive io.quorate.api.common;
 
     exports io.quorate.api.json;
 }

@@ -1,8 +1,8 @@
 /** Founders that meet at a token in a running cluster. */
 module io.quorate.discovery.token {
     requires io.quorate.api.client;
-    requires io.quorate.api.http;
-    requires io.quorate.api.text;
+    requires io.quorate.api.http.client;
+    requires io.quorate.api.common;
     requires io.quorate.spi.discovery;
 
     provides io.quorate.spi.discovery.DiscoveryProvider with

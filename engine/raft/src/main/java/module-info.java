@@ -3,4 +3,8 @@
  */
 module io.quorate.engine.raft {
     exports io.quorate.engine.raft;
+    exports io.quorate.engine.raft.confchange;
+    exports io.quorate.engine.raft.protocol;
+    exports io.quorate.engine.raft.quorum;
+    exports io.quorate.engine.raft.tracker;
 }

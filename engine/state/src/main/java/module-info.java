@@ -1,9 +1,19 @@
 /** The replicated state machine: multi-version keys over a state store. */
 module io.quorate.engine.state {
-    requires transitive io.quorate.engine.tree;
+    requires transitive io.quorate.engine.v2store;
     requires io.quorate.api.proto;
-    requires io.quorate.api.text;
+    requires io.quorate.api.common;
     requires transitive io.quorate.spi.storage;
 
     exports io.quorate.engine.state;
+    exports io.quorate.engine.state.auth;
+    exports io.quorate.engine.state.command;
+    exports io.quorate.engine.state.compat;
+    exports io.quorate.engine.state.index;
+    exports io.quorate.engine.state.lease;
+    exports io.quorate.engine.state.membership;
+    exports io.quorate.engine.state.model;
+    exports io.quorate.engine.state.mvcc;
+    exports io.quorate.engine.state.schema;
+    exports io.quorate.engine.state.watch;
 }

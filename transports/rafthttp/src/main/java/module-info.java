@@ -2,7 +2,7 @@
 module io.quorate.transport.rafthttp {
     requires com.google.protobuf;
     requires io.quorate.spi.transport;
-    requires io.quorate.transport.link;
+    requires io.quorate.transport.common;
     requires org.apache.httpcomponents.core5.httpcore5;
 
     provides io.quorate.spi.transport.TransportProvider with

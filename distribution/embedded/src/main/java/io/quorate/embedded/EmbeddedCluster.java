@@ -10,16 +10,16 @@ import java.util.concurrent.locks.LockSupport;
  * data lies in a temporary directory. Any thread; calls wait for each other.
  */
 public final class EmbeddedCluster implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
-    private static final Duration POLL = Duration.ofMillis(5);
-    private static final int ATTEMPTS = 5;
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
+    private static final int MAX_START_ATTEMPTS = 5;
 
-    private final Folder folder;
-    private final List<Member> members;
+    private final DataRoot dataRoot;
+    private final List<EmbeddedMember> members;
     private boolean closed;
 
-    private EmbeddedCluster(Folder folder, List<Member> members) {
-        this.folder = folder;
+    private EmbeddedCluster(DataRoot dataRoot, List<EmbeddedMember> members) {
+        this.dataRoot = dataRoot;
         this.members = members;
     }
 
@@ -33,21 +33,23 @@ public final class EmbeddedCluster implements AutoCloseable {
         if (size < 1) {
             throw new IllegalArgumentException("a cluster needs at least one member, not " + size);
         }
-        return found(size, "file", Folder.temporary());
+        return bootstrap(size, "file", DataRoot.temporary());
     }
 
     /** Another process may take a port between its choice and its use; then others are tried. */
-    static EmbeddedCluster found(int size, String storage, Folder folder) {
+    static EmbeddedCluster bootstrap(int size, String storage, DataRoot dataRoot) {
         for (int attempt = 1; ; attempt++) {
             var cluster =
-                    new EmbeddedCluster(folder, Member.founders(size, storage, folder.path()));
+                    new EmbeddedCluster(
+                            dataRoot,
+                            EmbeddedMember.initialMembers(size, storage, dataRoot.path()));
             try {
-                cluster.members.forEach(Member::start);
-                cluster.members.forEach(member -> member.awaitReady(PATIENCE));
+                cluster.members.forEach(EmbeddedMember::start);
+                cluster.members.forEach(member -> member.awaitReady(TIMEOUT));
                 return cluster;
             } catch (RuntimeException | Error e) {
                 cluster.close();
-                if (attempt == ATTEMPTS || !Ports.wasTaken(e)) throw e;
+                if (attempt == MAX_START_ATTEMPTS || !PortAllocator.isBindFailure(e)) throw e;
             }
         }
     }
@@ -56,7 +58,7 @@ public final class EmbeddedCluster implements AutoCloseable {
      * {@code http://127.0.0.1:PORT} of each member, be it running or stopped. They never change.
      */
     public List<String> endpoints() {
-        return members.stream().map(Member::endpoint).toList();
+        return members.stream().map(EmbeddedMember::endpoint).toList();
     }
 
     /**
@@ -65,17 +67,17 @@ public final class EmbeddedCluster implements AutoCloseable {
      * @throws IllegalStateException without a majority, or when none is elected within a minute
      */
     public synchronized int leader() {
-        if (!hasMajority()) {
+        if (!hasQuorum()) {
             throw new IllegalStateException("no majority runs; start more members first");
         }
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (System.nanoTime() - deadline < 0 && !Thread.currentThread().isInterrupted()) {
-            for (Member candidate : running()) {
+            for (EmbeddedMember candidate : running()) {
                 if (running().stream().allMatch(member -> member.follows(candidate))) {
                     return members.indexOf(candidate);
                 }
             }
-            LockSupport.parkNanos(POLL.toNanos());
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
         throw new IllegalStateException("the members have elected no leader; see their log");
     }
@@ -97,14 +99,14 @@ public final class EmbeddedCluster implements AutoCloseable {
     public synchronized void start(int member) {
         if (closed) throw new IllegalStateException("the cluster is closed");
         members.get(member).start();
-        if (hasMajority()) running().forEach(each -> each.awaitReady(PATIENCE));
+        if (hasQuorum()) running().forEach(running -> running.awaitReady(TIMEOUT));
     }
 
-    private List<Member> running() {
-        return members.stream().filter(Member::isRunning).toList();
+    private List<EmbeddedMember> running() {
+        return members.stream().filter(EmbeddedMember::isRunning).toList();
     }
 
-    private boolean hasMajority() {
+    private boolean hasQuorum() {
         return running().size() > members.size() / 2;
     }
 
@@ -113,8 +115,8 @@ public final class EmbeddedCluster implements AutoCloseable {
     public synchronized void close() {
         if (closed) return;
         closed = true;
-        try (folder) {
-            members.forEach(Member::stop);
+        try (dataRoot) {
+            members.forEach(EmbeddedMember::stop);
         }
     }
 }

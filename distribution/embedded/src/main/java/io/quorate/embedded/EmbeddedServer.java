@@ -14,10 +14,10 @@ import java.nio.file.Path;
  * Servers share nothing, so any number may run side by side. Any thread.
  */
 public final class EmbeddedServer implements AutoCloseable {
-    private final EmbeddedCluster alone;
+    private final EmbeddedCluster cluster;
 
-    private EmbeddedServer(EmbeddedCluster alone) {
-        this.alone = alone;
+    private EmbeddedServer(EmbeddedCluster cluster) {
+        this.cluster = cluster;
     }
 
     /**
@@ -26,7 +26,7 @@ public final class EmbeddedServer implements AutoCloseable {
      * @throws IllegalStateException when it does not serve within a minute
      */
     public static EmbeddedServer inMemory() {
-        return new EmbeddedServer(EmbeddedCluster.found(1, "memory", Folder.temporary()));
+        return new EmbeddedServer(EmbeddedCluster.bootstrap(1, "memory", DataRoot.temporary()));
     }
 
     /**
@@ -38,17 +38,18 @@ public final class EmbeddedServer implements AutoCloseable {
      * @throws RuntimeException for a directory that is damaged or not writable
      */
     public static EmbeddedServer onDisk(Path directory) {
-        return new EmbeddedServer(EmbeddedCluster.found(1, "file", Folder.kept(directory)));
+        return new EmbeddedServer(
+                EmbeddedCluster.bootstrap(1, "file", DataRoot.persistent(directory)));
     }
 
     /** Where gRPC, JSON and the metrics are served: {@code http://127.0.0.1:PORT}. */
     public String endpoint() {
-        return alone.endpoints().getFirst();
+        return cluster.endpoints().getFirst();
     }
 
     /** Stops the server and frees its ports and temporary files. A second call does nothing. */
     @Override
     public void close() {
-        alone.close();
+        cluster.close();
     }
 }

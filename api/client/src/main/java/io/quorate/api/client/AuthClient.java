@@ -22,13 +22,13 @@ public final class AuthClient {
         return client.call(
                 AuthGrpc.getAuthenticateMethod(),
                 AuthenticateRequest.newBuilder().setName(user).setPassword(password).build(),
-                Retry.UNSENT_ONLY);
+                RetryPolicy.NON_IDEMPOTENT);
     }
 
     public AuthStatusResponse status() {
         return client.call(
                 AuthGrpc.getAuthStatusMethod(),
                 AuthStatusRequest.getDefaultInstance(),
-                Retry.UNSENT_ONLY);
+                RetryPolicy.NON_IDEMPOTENT);
     }
 }

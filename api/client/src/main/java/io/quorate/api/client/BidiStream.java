@@ -13,20 +13,20 @@ import java.util.Optional;
  */
 public final class BidiStream<Q, S> implements ResponseStream<S> {
     /** Messages asked for ahead of the reader. */
-    private static final int AHEAD = 16;
+    private static final int PREFETCH_MESSAGES = 16;
 
     private final ClientCall<Q, S> call;
 
     // Guarded by the monitor.
     private final ArrayDeque<S> received = new ArrayDeque<>();
-    private Status end;
+    private Status finalStatus;
     private Metadata trailers = new Metadata();
-    private int taken;
+    private int consumed;
 
     BidiStream(ClientCall<Q, S> call, Metadata metadata) {
         this.call = call;
         call.start(new Listener(), metadata);
-        call.request(AHEAD);
+        call.request(PREFETCH_MESSAGES);
     }
 
     /**
@@ -44,34 +44,34 @@ public final class BidiStream<Q, S> implements ResponseStream<S> {
 
     @Override
     public Optional<S> next() {
-        int more = 0;
+        int toRequest = 0;
         Optional<S> message = Optional.empty();
         synchronized (this) {
-            while (received.isEmpty() && end == null) {
-                awaitNews();
+            while (received.isEmpty() && finalStatus == null) {
+                awaitMessageOrClose();
             }
             if (!received.isEmpty()) {
                 message = Optional.of(received.poll());
-                if (++taken >= AHEAD / 2) {
-                    more = taken;
-                    taken = 0;
+                if (++consumed >= PREFETCH_MESSAGES / 2) {
+                    toRequest = consumed;
+                    consumed = 0;
                 }
-            } else if (!end.isOk()) {
-                throw end.asRuntimeException(trailers);
+            } else if (!finalStatus.isOk()) {
+                throw finalStatus.asRuntimeException(trailers);
             }
         }
-        if (more > 0) {
-            call.request(more);
+        if (toRequest > 0) {
+            call.request(toRequest);
         }
         return message;
     }
 
-    private void awaitNews() {
+    private void awaitMessageOrClose() {
         try {
             wait();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            end = Status.CANCELLED.withDescription("interrupted").withCause(e);
+            finalStatus = Status.CANCELLED.withDescription("interrupted").withCause(e);
             call.cancel("interrupted", e);
         }
     }
@@ -94,8 +94,8 @@ public final class BidiStream<Q, S> implements ResponseStream<S> {
         @Override
         public void onClose(Status status, Metadata metadata) {
             synchronized (BidiStream.this) {
-                if (end == null) {
-                    end = status;
+                if (finalStatus == null) {
+                    finalStatus = status;
                     trailers = metadata;
                 }
                 BidiStream.this.notifyAll();

@@ -8,8 +8,11 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.quorate.api.grpc.ClientSettings;
-import io.quorate.api.grpc.GrpcClientConnection;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.connection.ConnectionException;
+import io.quorate.api.client.connection.ConnectionPool;
+import io.quorate.api.http.grpc.client.GrpcClientConnection;
+import io.quorate.api.http.grpc.client.GrpcClientSettings;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthenticateRequest;
 import io.quorate.api.proto.AuthenticateResponse;
@@ -47,13 +50,13 @@ public final class Client implements AutoCloseable {
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
     /** grpc-go's clients do not ping more often; servers end connections that do. */
-    private static final Duration KEEP_ALIVE_MIN = Duration.ofSeconds(10);
+    private static final Duration MIN_KEEP_ALIVE_INTERVAL = Duration.ofSeconds(10);
 
     private final ClientConfig config;
     private final Executor executor;
     private final ScheduledThreadPoolExecutor timer;
-    private final Connections connections;
-    private final LeaseKeeper keeper;
+    private final ConnectionPool connections;
+    private final LeaseRenewer leaseRenewer;
     private volatile Optional<String> token = Optional.empty();
     private volatile List<String> endpoints;
     private volatile Consumer<ConnectionException> failureListener = failure -> {};
@@ -61,7 +64,7 @@ public final class Client implements AutoCloseable {
     private Client(ClientConfig config) {
         this.config = config;
         this.endpoints = config.endpoints();
-        this.executor = task -> config.threads().newThread(task).start();
+        this.executor = task -> config.threadFactory().newThread(task).start();
         this.timer =
                 new ScheduledThreadPoolExecutor(
                         1,
@@ -72,18 +75,19 @@ public final class Client implements AutoCloseable {
                         });
         timer.setRemoveOnCancelPolicy(true);
         Duration interval = config.keepAliveInterval();
-        if (!interval.isZero() && interval.compareTo(KEEP_ALIVE_MIN) < 0) {
-            interval = KEEP_ALIVE_MIN;
+        if (!interval.isZero() && interval.compareTo(MIN_KEEP_ALIVE_INTERVAL) < 0) {
+            interval = MIN_KEEP_ALIVE_INTERVAL;
         }
-        ClientSettings settings =
-                ClientSettings.DEFAULTS
+        GrpcClientSettings settings =
+                GrpcClientSettings.DEFAULTS
                         .withMaxMessageBytes(config.maxReceiveBytes(), config.maxSendBytes())
                         .withKeepAlive(
                                 interval,
                                 config.keepAliveTimeout(),
                                 config.keepAliveWithoutCalls());
-        this.connections = new Connections(config, settings, executor, timer, config.threads());
-        this.keeper = new LeaseKeeper(this);
+        this.connections =
+                new ConnectionPool(config, settings, executor, timer, config.threadFactory());
+        this.leaseRenewer = new LeaseRenewer(this);
     }
 
     /** Makes a client. Connects with the first call, so this neither blocks nor fails. */
@@ -97,9 +101,9 @@ public final class Client implements AutoCloseable {
     }
 
     /** From now on calls go to these endpoints; what runs at others may end there. */
-    public void useEndpoints(List<String> to) {
-        connections.replace(to);
-        endpoints = List.copyOf(to);
+    public void setEndpoints(List<String> newEndpoints) {
+        connections.replace(newEndpoints);
+        endpoints = List.copyOf(newEndpoints);
     }
 
     /** Where calls go now: those of the configuration, or others that were found since. */
@@ -140,7 +144,7 @@ public final class Client implements AutoCloseable {
 
     /** Leases. */
     public LeaseClient leases() {
-        return new LeaseClient(this, keeper);
+        return new LeaseClient(this, leaseRenewer);
     }
 
     /** Locks. */
@@ -170,48 +174,49 @@ public final class Client implements AutoCloseable {
 
     // ---- calls
 
-    /** As {@link #callLater}, waiting for the answer. */
-    public <Q, S> S call(MethodDescriptor<Q, S> method, Q request, Retry retry) {
-        return await(callLater(method, request, retry));
+    /** As {@link #callAsync}, waiting for the answer. */
+    public <Q, S> S call(MethodDescriptor<Q, S> method, Q request, RetryPolicy retryPolicy) {
+        return await(callAsync(method, request, retryPolicy));
     }
 
     /**
      * Makes a unary call within {@link ClientConfig#callTimeout}. Cancelling the future cancels the
      * call. The future's stages run in the thread that reads from the server and must not block.
      */
-    public <Q, S> CompletableFuture<S> callLater(
-            MethodDescriptor<Q, S> method, Q request, Retry retry) {
+    public <Q, S> CompletableFuture<S> callAsync(
+            MethodDescriptor<Q, S> method, Q request, RetryPolicy retryPolicy) {
         Deadline deadline =
                 config.callTimeout().isZero()
                         ? null
                         : Deadline.after(config.callTimeout().toNanos(), TimeUnit.NANOSECONDS);
-        return callLater(method, request, retry, deadline);
+        return callAsync(method, request, retryPolicy, deadline);
     }
 
     /** For calls that wait for others, as a lock does: no deadline. */
-    <Q, S> S callWithoutLimit(MethodDescriptor<Q, S> method, Q request) {
-        return await(callLater(method, request, Retry.UNSENT_ONLY, null));
+    <Q, S> S callWithoutDeadline(MethodDescriptor<Q, S> method, Q request) {
+        return await(callAsync(method, request, RetryPolicy.NON_IDEMPOTENT, null));
     }
 
-    private <Q, S> CompletableFuture<S> callLater(
-            MethodDescriptor<Q, S> method, Q request, Retry retry, Deadline deadline) {
-        return callLater(method, request, retry, new Metadata(), deadline);
+    private <Q, S> CompletableFuture<S> callAsync(
+            MethodDescriptor<Q, S> method, Q request, RetryPolicy retryPolicy, Deadline deadline) {
+        return callAsync(method, request, retryPolicy, new Metadata(), deadline);
     }
 
     /**
      * Makes a unary call on behalf of somebody else, as a proxy does. As {@link
-     * #callLater(MethodDescriptor, Object, Retry)} in all else.
+     * #callAsync(MethodDescriptor, Object, RetryPolicy)} in all else.
      *
      * @param metadata goes along with each attempt, beside what this client has to say; not changed
      * @param deadline of all attempts together; null for none
      */
-    public <Q, S> CompletableFuture<S> callLater(
+    public <Q, S> CompletableFuture<S> callAsync(
             MethodDescriptor<Q, S> method,
             Q request,
-            Retry retry,
+            RetryPolicy retryPolicy,
             Metadata metadata,
             Deadline deadline) {
-        UnaryCall<Q, S> call = new UnaryCall<>(this, method, request, retry, metadata, deadline);
+        RetryingUnaryCall<Q, S> call =
+                new RetryingUnaryCall<>(this, method, request, retryPolicy, metadata, deadline);
         call.attempt();
         return call.result();
     }
@@ -225,7 +230,7 @@ public final class Client implements AutoCloseable {
      * @throws StatusRuntimeException UNAVAILABLE when no endpoint can be reached
      */
     public Channel channel(Deadline deadline) {
-        return await(connectLater(deadline));
+        return await(connectAsync(deadline));
     }
 
     /**
@@ -251,8 +256,8 @@ public final class Client implements AutoCloseable {
         if (!timeout.isZero()) {
             options = options.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
         }
-        GrpcClientConnection connection = await(connectLater(options.getDeadline()));
-        Metadata metadata = await(metadataLater(connection));
+        GrpcClientConnection connection = await(connectAsync(options.getDeadline()));
+        Metadata metadata = await(metadataAsync(connection));
         return new BidiStream<>(connection.newCall(method, options), metadata);
     }
 
@@ -281,7 +286,7 @@ public final class Client implements AutoCloseable {
 
     // ---- what calls need
 
-    Connections connections() {
+    ConnectionPool connections() {
         return connections;
     }
 
@@ -294,9 +299,9 @@ public final class Client implements AutoCloseable {
     }
 
     /** A connection, trying each endpoint once. */
-    CompletableFuture<GrpcClientConnection> connectLater(Deadline deadline) {
+    CompletableFuture<GrpcClientConnection> connectAsync(Deadline deadline) {
         CompletableFuture<GrpcClientConnection> result = new CompletableFuture<>();
-        connectLater(connections.size(), result);
+        connectAsync(connections.size(), result);
         if (deadline != null) {
             var timeout =
                     timer.schedule(
@@ -304,7 +309,7 @@ public final class Client implements AutoCloseable {
                                     result.completeExceptionally(
                                             Status.DEADLINE_EXCEEDED
                                                     .withDescription("context deadline exceeded")
-                                                    .withCause(lastFailureOrNull())
+                                                    .withCause(lastFailure())
                                                     .asRuntimeException()),
                             deadline.timeRemaining(TimeUnit.NANOSECONDS),
                             TimeUnit.NANOSECONDS);
@@ -313,31 +318,32 @@ public final class Client implements AutoCloseable {
         return result;
     }
 
-    private void connectLater(int attempts, CompletableFuture<GrpcClientConnection> result) {
+    private void connectAsync(int attempts, CompletableFuture<GrpcClientConnection> result) {
         connections
                 .next()
                 .whenComplete((connection, failure) -> {
                     if (connection != null) {
                         result.complete(connection);
                     } else if (attempts > 1 && !result.isDone()) {
-                        connectLater(attempts - 1, result);
+                        connectAsync(attempts - 1, result);
                     } else {
                         connections.failures().forEach(failureListener);
                         result.completeExceptionally(
                                 Status.UNAVAILABLE
-                                        .withDescription("connection error: " + text(failure))
+                                        .withDescription(
+                                                "connection error: " + causeMessage(failure))
                                         .withCause(failure)
                                         .asRuntimeException());
                     }
                 });
     }
 
-    private ConnectionException lastFailureOrNull() {
+    private ConnectionException lastFailure() {
         List<ConnectionException> failures = connections.failures();
         return failures.isEmpty() ? null : failures.getLast();
     }
 
-    private static String text(Throwable failure) {
+    private static String causeMessage(Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null
                         ? failure.getCause()
@@ -346,7 +352,7 @@ public final class Client implements AutoCloseable {
     }
 
     /** The metadata of the next call: leader required, token. Authenticates when needed. */
-    CompletableFuture<Metadata> metadataLater(GrpcClientConnection connection) {
+    CompletableFuture<Metadata> metadataAsync(GrpcClientConnection connection) {
         Metadata metadata = new Metadata();
         if (config.requireLeader()) {
             metadata.put(HAS_LEADER, "true");
@@ -354,20 +360,20 @@ public final class Client implements AutoCloseable {
         if (config.credentials().isEmpty()) {
             return CompletableFuture.completedFuture(metadata);
         }
-        Optional<String> known = token;
-        if (known.isPresent()) {
-            metadata.put(TOKEN, known.get());
+        Optional<String> cachedToken = token;
+        if (cachedToken.isPresent()) {
+            metadata.put(TOKEN, cachedToken.get());
             return CompletableFuture.completedFuture(metadata);
         }
-        return authenticateLater(connection)
-                .thenApply(fresh -> {
-                    fresh.ifPresent(t -> metadata.put(TOKEN, t));
+        return authenticateAsync(connection)
+                .thenApply(newToken -> {
+                    newToken.ifPresent(t -> metadata.put(TOKEN, t));
                     return metadata;
                 });
     }
 
     /** Empty while the cluster's auth is not enabled: then a token is neither had nor needed. */
-    private CompletableFuture<Optional<String>> authenticateLater(GrpcClientConnection connection) {
+    private CompletableFuture<Optional<String>> authenticateAsync(GrpcClientConnection connection) {
         var credentials = config.credentials().orElseThrow();
         AuthenticateRequest request =
                 AuthenticateRequest.newBuilder()
@@ -382,7 +388,7 @@ public final class Client implements AutoCloseable {
                                 .withExecutor(Runnable::run)
                                 .withDeadlineAfter(
                                         config.connectTimeout().toNanos(), TimeUnit.NANOSECONDS));
-        UnaryCall.start(
+        RetryingUnaryCall.start(
                 call,
                 new Metadata(),
                 request,
@@ -403,14 +409,14 @@ public final class Client implements AutoCloseable {
     }
 
     /** The server refused the token: the next call asks for another. */
-    void tokenRefused() {
+    void invalidateToken() {
         token = Optional.empty();
     }
 
     /** Ends every call with CANCELLED, and the connections. Harmless when repeated. */
     @Override
     public void close() {
-        keeper.close();
+        leaseRenewer.close();
         connections.close();
         timer.shutdown();
     }

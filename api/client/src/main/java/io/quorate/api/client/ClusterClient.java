@@ -32,7 +32,7 @@ public final class ClusterClient {
         return client.call(
                 ClusterGrpc.getMemberListMethod(),
                 MemberListRequest.newBuilder().setLinearizable(linearizable).build(),
-                Retry.REPEATABLE);
+                RetryPolicy.IDEMPOTENT);
     }
 
     /**
@@ -45,21 +45,21 @@ public final class ClusterClient {
                         .addAllPeerURLs(peerUrls)
                         .setIsLearner(learner)
                         .build(),
-                Retry.UNSENT_ONLY);
+                RetryPolicy.NON_IDEMPOTENT);
     }
 
     public MemberRemoveResponse remove(long id) {
         return client.call(
                 ClusterGrpc.getMemberRemoveMethod(),
                 MemberRemoveRequest.newBuilder().setID(id).build(),
-                Retry.UNSENT_ONLY);
+                RetryPolicy.NON_IDEMPOTENT);
     }
 
     public MemberUpdateResponse update(long id, List<String> peerUrls) {
         return client.call(
                 ClusterGrpc.getMemberUpdateMethod(),
                 MemberUpdateRequest.newBuilder().setID(id).addAllPeerURLs(peerUrls).build(),
-                Retry.UNSENT_ONLY);
+                RetryPolicy.NON_IDEMPOTENT);
     }
 
     /** Makes a learner a voter. */
@@ -67,7 +67,7 @@ public final class ClusterClient {
         return client.call(
                 ClusterGrpc.getMemberPromoteMethod(),
                 MemberPromoteRequest.newBuilder().setID(id).build(),
-                Retry.UNSENT_ONLY);
+                RetryPolicy.NON_IDEMPOTENT);
     }
 
     /** From now on calls go to the client URLs of the members that are started. */
@@ -79,7 +79,7 @@ public final class ClusterClient {
             }
         }
         if (!urls.isEmpty()) {
-            client.useEndpoints(urls);
+            client.setEndpoints(urls);
         }
     }
 }

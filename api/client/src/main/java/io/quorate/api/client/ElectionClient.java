@@ -33,7 +33,7 @@ public final class ElectionClient {
      * @return whose leader key is what the other methods take
      */
     public CampaignResponse campaign(ByteString name, long lease, ByteString value) {
-        return client.callWithoutLimit(
+        return client.callWithoutDeadline(
                 ElectionGrpc.getCampaignMethod(),
                 CampaignRequest.newBuilder().setName(name).setLease(lease).setValue(value).build());
     }
@@ -43,7 +43,7 @@ public final class ElectionClient {
         return client.call(
                 ElectionGrpc.getProclaimMethod(),
                 ProclaimRequest.newBuilder().setLeader(leader).setValue(value).build(),
-                Retry.UNSENT_ONLY);
+                RetryPolicy.NON_IDEMPOTENT);
     }
 
     /** The leader now. */
@@ -51,7 +51,7 @@ public final class ElectionClient {
         return client.call(
                 ElectionGrpc.getLeaderMethod(),
                 LeaderRequest.newBuilder().setName(name).build(),
-                Retry.REPEATABLE);
+                RetryPolicy.IDEMPOTENT);
     }
 
     /** Every leader from now on; not begun again when it fails. */
@@ -66,6 +66,6 @@ public final class ElectionClient {
         return client.call(
                 ElectionGrpc.getResignMethod(),
                 ResignRequest.newBuilder().setLeader(leader).build(),
-                Retry.UNSENT_ONLY);
+                RetryPolicy.NON_IDEMPOTENT);
     }
 }

@@ -14,7 +14,7 @@ public final class Keys {
     }
 
     /** The {@code key} that a range over a prefix begins with: the empty prefix begins at 0. */
-    public static ByteString first(ByteString prefix) {
+    public static ByteString prefixStart(ByteString prefix) {
         return prefix.isEmpty() ? ZERO : prefix;
     }
 
@@ -22,7 +22,7 @@ public final class Keys {
      * The {@code range_end} of all keys with a prefix: the prefix with its last byte raised,
      * without the 0xff bytes that cannot be; one 0 byte, "to the end", if nothing is left.
      */
-    public static ByteString afterPrefix(ByteString prefix) {
+    public static ByteString prefixEnd(ByteString prefix) {
         byte[] end = prefix.toByteArray();
         for (int i = end.length - 1; i >= 0; i--) {
             if (end[i] != (byte) 0xff) {
@@ -34,7 +34,7 @@ public final class Keys {
     }
 
     /** The {@code range_end} of all keys from a key on. */
-    public static ByteString toTheEnd() {
+    public static ByteString unboundedEnd() {
         return ZERO;
     }
 }

@@ -33,8 +33,8 @@ public final class KvClient {
 
     /** The key as it is now. */
     public Optional<KeyValue> get(String key) {
-        RangeResponse found = range(RangeRequest.newBuilder().setKey(Keys.of(key)).build());
-        return found.getKvsCount() == 0 ? Optional.empty() : Optional.of(found.getKvs(0));
+        RangeResponse response = range(RangeRequest.newBuilder().setKey(Keys.of(key)).build());
+        return response.getKvsCount() == 0 ? Optional.empty() : Optional.of(response.getKvs(0));
     }
 
     /** All keys that begin with the prefix, in order, in one answer. */
@@ -42,14 +42,14 @@ public final class KvClient {
         ByteString bytes = Keys.of(prefix);
         return range(
                         RangeRequest.newBuilder()
-                                .setKey(Keys.first(bytes))
-                                .setRangeEnd(Keys.afterPrefix(bytes))
+                                .setKey(Keys.prefixStart(bytes))
+                                .setRangeEnd(Keys.prefixEnd(bytes))
                                 .build())
                 .getKvsList();
     }
 
     public RangeResponse range(RangeRequest request) {
-        return client.call(KVGrpc.getRangeMethod(), request, Retry.REPEATABLE);
+        return client.call(KVGrpc.getRangeMethod(), request, RetryPolicy.IDEMPOTENT);
     }
 
     /**
@@ -66,7 +66,7 @@ public final class KvClient {
     }
 
     public PutResponse put(PutRequest request) {
-        return client.call(KVGrpc.getPutMethod(), request, Retry.UNSENT_ONLY);
+        return client.call(KVGrpc.getPutMethod(), request, RetryPolicy.NON_IDEMPOTENT);
     }
 
     /**
@@ -80,11 +80,11 @@ public final class KvClient {
     }
 
     public DeleteRangeResponse delete(DeleteRangeRequest request) {
-        return client.call(KVGrpc.getDeleteRangeMethod(), request, Retry.UNSENT_ONLY);
+        return client.call(KVGrpc.getDeleteRangeMethod(), request, RetryPolicy.NON_IDEMPOTENT);
     }
 
     public TxnResponse txn(TxnRequest request) {
-        return client.call(KVGrpc.getTxnMethod(), request, Retry.UNSENT_ONLY);
+        return client.call(KVGrpc.getTxnMethod(), request, RetryPolicy.NON_IDEMPOTENT);
     }
 
     /**
@@ -96,6 +96,6 @@ public final class KvClient {
         return client.call(
                 KVGrpc.getCompactMethod(),
                 CompactionRequest.newBuilder().setRevision(revision).setPhysical(physical).build(),
-                Retry.UNSENT_ONLY);
+                RetryPolicy.NON_IDEMPOTENT);
     }
 }

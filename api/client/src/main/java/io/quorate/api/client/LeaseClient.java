@@ -18,11 +18,11 @@ import java.util.function.Consumer;
 /** Leases. Thread-safe; see {@link Client} for blocking and failures. */
 public final class LeaseClient {
     private final Client client;
-    private final LeaseKeeper keeper;
+    private final LeaseRenewer renewer;
 
-    LeaseClient(Client client, LeaseKeeper keeper) {
+    LeaseClient(Client client, LeaseRenewer renewer) {
         this.client = client;
-        this.keeper = keeper;
+        this.renewer = renewer;
     }
 
     /** Grants a lease of an id the server chooses; its TTL in seconds may be raised (LE-04). */
@@ -39,7 +39,7 @@ public final class LeaseClient {
         return client.call(
                 LeaseGrpc.getLeaseGrantMethod(),
                 LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).setID(id).build(),
-                Retry.REPEATABLE);
+                RetryPolicy.IDEMPOTENT);
     }
 
     /** Ends a lease and deletes its keys. */
@@ -47,26 +47,26 @@ public final class LeaseClient {
         return client.call(
                 LeaseGrpc.getLeaseRevokeMethod(),
                 LeaseRevokeRequest.newBuilder().setID(id).build(),
-                Retry.REPEATABLE);
+                RetryPolicy.IDEMPOTENT);
     }
 
     /**
      * What is left of a lease; a TTL of -1 for one that is not there (LE-10).
      *
-     * @param keys whether to list its keys
+     * @param includeKeys whether to list its keys
      */
-    public LeaseTimeToLiveResponse timeToLive(long id, boolean keys) {
+    public LeaseTimeToLiveResponse timeToLive(long id, boolean includeKeys) {
         return client.call(
                 LeaseGrpc.getLeaseTimeToLiveMethod(),
-                LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build(),
-                Retry.REPEATABLE);
+                LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(includeKeys).build(),
+                RetryPolicy.IDEMPOTENT);
     }
 
     public LeaseLeasesResponse list() {
         return client.call(
                 LeaseGrpc.getLeaseLeasesMethod(),
                 LeaseLeasesRequest.getDefaultInstance(),
-                Retry.REPEATABLE);
+                RetryPolicy.IDEMPOTENT);
     }
 
     /**
@@ -85,7 +85,7 @@ public final class LeaseClient {
                                             .withDescription("no answer to a keepalive")
                                             .asRuntimeException());
             if (response.getTTL() <= 0) {
-                throw LeaseKeeper.notFound().asRuntimeException();
+                throw LeaseRenewer.notFound().asRuntimeException();
             }
             return response;
         }
@@ -100,9 +100,9 @@ public final class LeaseClient {
      * As {@link #keepAlive(long)}; all leases of a client share a stream, which is made again when
      * it is lost.
      *
-     * @param renewed told of each renewal; must not block
+     * @param onRenewal told of each renewal; must not block
      */
-    public LeaseKeepAlive keepAlive(long id, Consumer<LeaseKeepAliveResponse> renewed) {
-        return keeper.keep(id, renewed);
+    public LeaseKeepAlive keepAlive(long id, Consumer<LeaseKeepAliveResponse> onRenewal) {
+        return renewer.register(id, onRenewal);
     }
 }

@@ -12,7 +12,7 @@ public interface LeaseKeepAlive extends AutoCloseable {
      * the lease can no longer be counted on: NOT_FOUND when the server said that it is gone,
      * DEADLINE_EXCEEDED when no renewal was answered within its TTL.
      */
-    CompletableFuture<Void> ended();
+    CompletableFuture<Void> completion();
 
     /** Stops renewing; the lease lives on until its TTL has passed. Harmless when repeated. */
     @Override

@@ -27,7 +27,7 @@ public final class LockClient {
      * @return whose key is what {@link #unlock} takes
      */
     public LockResponse lock(ByteString name, long lease) {
-        return client.callWithoutLimit(
+        return client.callWithoutDeadline(
                 LockGrpc.getLockMethod(),
                 LockRequest.newBuilder().setName(name).setLease(lease).build());
     }
@@ -36,6 +36,6 @@ public final class LockClient {
         return client.call(
                 LockGrpc.getUnlockMethod(),
                 UnlockRequest.newBuilder().setKey(key).build(),
-                Retry.UNSENT_ONLY);
+                RetryPolicy.NON_IDEMPOTENT);
     }
 }

@@ -1,5 +1,6 @@
 package io.quorate.api.client;
 
+import io.quorate.api.common.DurableFiles;
 import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.AlarmResponse;
 import io.quorate.api.proto.DefragmentRequest;
@@ -13,7 +14,6 @@ import io.quorate.api.proto.SnapshotRequest;
 import io.quorate.api.proto.SnapshotResponse;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.StatusResponse;
-import io.quorate.api.text.DurableFiles;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -37,12 +37,12 @@ public final class MaintenanceClient {
         return client.call(
                 MaintenanceGrpc.getStatusMethod(),
                 StatusRequest.getDefaultInstance(),
-                Retry.REPEATABLE);
+                RetryPolicy.IDEMPOTENT);
     }
 
     /** Lists, raises or clears alarms. */
     public AlarmResponse alarm(AlarmRequest request) {
-        return client.call(MaintenanceGrpc.getAlarmMethod(), request, Retry.REPEATABLE);
+        return client.call(MaintenanceGrpc.getAlarmMethod(), request, RetryPolicy.IDEMPOTENT);
     }
 
     /** Gives free space of the member's store back to the disk; it serves nothing meanwhile. */
@@ -50,7 +50,7 @@ public final class MaintenanceClient {
         return client.call(
                 MaintenanceGrpc.getDefragmentMethod(),
                 DefragmentRequest.getDefaultInstance(),
-                Retry.UNSENT_ONLY);
+                RetryPolicy.NON_IDEMPOTENT);
     }
 
     /**
@@ -62,7 +62,7 @@ public final class MaintenanceClient {
         return client.call(
                 MaintenanceGrpc.getHashKVMethod(),
                 HashKVRequest.newBuilder().setRevision(revision).build(),
-                Retry.REPEATABLE);
+                RetryPolicy.IDEMPOTENT);
     }
 
     /** Asks the leader, which must be the endpoint, to hand over to this member. */
@@ -70,7 +70,7 @@ public final class MaintenanceClient {
         return client.call(
                 MaintenanceGrpc.getMoveLeaderMethod(),
                 MoveLeaderRequest.newBuilder().setTargetID(targetId).build(),
-                Retry.REPEATABLE);
+                RetryPolicy.IDEMPOTENT);
     }
 
     /**
@@ -91,22 +91,22 @@ public final class MaintenanceClient {
      * @throws IOException when it cannot be written, or the hash does not fit
      */
     public long saveSnapshot(Path file) throws IOException {
-        Path part = file.resolveSibling(file.getFileName() + ".part");
+        Path temporary = file.resolveSibling(file.getFileName() + ".part");
         try {
             long size;
             try (FileChannel out =
                             FileChannel.open(
-                                    part,
+                                    temporary,
                                     StandardOpenOption.CREATE,
                                     StandardOpenOption.TRUNCATE_EXISTING,
                                     StandardOpenOption.WRITE);
-                    ResponseStream<SnapshotResponse> pieces = snapshot()) {
-                size = SnapshotCopy.copy(pieces, out);
+                    ResponseStream<SnapshotResponse> chunks = snapshot()) {
+                size = SnapshotDownloader.copy(chunks, out);
             }
-            DurableFiles.publish(part, file);
+            DurableFiles.publish(temporary, file);
             return size;
         } finally {
-            Files.deleteIfExists(part);
+            Files.deleteIfExists(temporary);
         }
     }
 }

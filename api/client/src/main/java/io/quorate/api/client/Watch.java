@@ -31,8 +31,8 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 public final class Watch implements AutoCloseable {
     private static final String NO_LEADER = "etcdserver: no leader";
-    private static final String TOKEN_REFUSED = "etcdserver: invalid auth token";
-    private static final String AUTH_CHANGED = "etcdserver: revision of auth store is old";
+    private static final String INVALID_AUTH_TOKEN = "etcdserver: invalid auth token";
+    private static final String AUTH_REVISION_OLD = "etcdserver: revision of auth store is old";
 
     private final Client client;
     private final WatchCreateRequest request;
@@ -84,9 +84,9 @@ public final class Watch implements AutoCloseable {
                 resume(Status.UNAVAILABLE.asRuntimeException(), failures++);
                 continue;
             }
-            Optional<WatchResponse> whole = accept(response.get());
-            if (whole.isPresent()) {
-                return whole;
+            Optional<WatchResponse> complete = process(response.get());
+            if (complete.isPresent()) {
+                return complete;
             }
         }
         return Optional.empty();
@@ -94,11 +94,11 @@ public final class Watch implements AutoCloseable {
 
     /** Asks the server for a progress answer (WA-25); does nothing while reconnecting. */
     public void requestProgress() {
-        BidiStream<WatchRequest, WatchResponse> open;
+        BidiStream<WatchRequest, WatchResponse> currentStream;
         synchronized (this) {
-            open = stream;
+            currentStream = stream;
         }
-        open.send(
+        currentStream.send(
                 WatchRequest.newBuilder()
                         .setProgressRequest(WatchProgressRequest.getDefaultInstance())
                         .build());
@@ -110,7 +110,7 @@ public final class Watch implements AutoCloseable {
     }
 
     /** Empty when there is nothing to tell the caller. */
-    private Optional<WatchResponse> accept(WatchResponse response) {
+    private Optional<WatchResponse> process(WatchResponse response) {
         if (response.getCanceled()) {
             ended = true;
             close();
@@ -125,21 +125,22 @@ public final class Watch implements AutoCloseable {
             nextRevision = Math.max(nextRevision, response.getHeader().getRevision() + 1);
             return Optional.of(response);
         }
-        WatchResponse whole = response;
+        WatchResponse complete = response;
         if (response.getFragment() || fragments.isPresent()) {
-            WatchResponse.Builder gathered =
+            WatchResponse.Builder merged =
                     fragments.orElseGet(() -> response.toBuilder().clearEvents());
-            gathered.addAllEvents(response.getEventsList());
+            merged.addAllEvents(response.getEventsList());
             if (response.getFragment()) {
-                fragments = Optional.of(gathered);
+                fragments = Optional.of(merged);
                 return Optional.empty();
             }
             fragments = Optional.empty();
-            whole = gathered.clearFragment().build();
+            complete = merged.clearFragment().build();
         }
         // Not the header's revision: a catch-up batch may end before it.
-        nextRevision = whole.getEvents(whole.getEventsCount() - 1).getKv().getModRevision() + 1;
-        return Optional.of(whole);
+        nextRevision =
+                complete.getEvents(complete.getEventsCount() - 1).getKv().getModRevision() + 1;
+        return Optional.of(complete);
     }
 
     private void resume(StatusRuntimeException failure, int failures) {
@@ -165,11 +166,11 @@ public final class Watch implements AutoCloseable {
     /** As etcd's client: only what may be cured by another connection is tried again. */
     private void requireTransient(StatusRuntimeException failure) {
         Status.Code code = failure.getStatus().getCode();
-        boolean cured = code == Status.Code.UNAVAILABLE || code == Status.Code.INTERNAL;
+        boolean retryable = code == Status.Code.UNAVAILABLE || code == Status.Code.INTERNAL;
         boolean noLeader =
                 client.config().requireLeader()
                         && NO_LEADER.equals(failure.getStatus().getDescription());
-        if (!cured || noLeader) {
+        if (!retryable || noLeader) {
             ended = true;
             close();
             throw failure;
@@ -177,12 +178,17 @@ public final class Watch implements AutoCloseable {
     }
 
     private void backOff() {
-        long mean = Math.max(1, client.config().retryBackoff().toMillis());
-        long wait = Math.max(1, mean + ThreadLocalRandom.current().nextLong(-mean / 4, mean));
+        long meanMillis = Math.max(1, client.config().retryBackoff().toMillis());
+        long delayMillis =
+                Math.max(
+                        1,
+                        meanMillis
+                                + ThreadLocalRandom.current()
+                                        .nextLong(-meanMillis / 4, meanMillis));
         synchronized (this) {
             try {
                 if (!closed) {
-                    wait(wait);
+                    wait(delayMillis);
                 }
             } catch (InterruptedException e) {
                 closed = true;
@@ -202,29 +208,30 @@ public final class Watch implements AutoCloseable {
      * @return false when the token was refused and another try has sense
      */
     private boolean open() {
-        var opened = client.open(WatchGrpc.getWatchMethod(), Duration.ZERO);
+        var newStream = client.open(WatchGrpc.getWatchMethod(), Duration.ZERO);
         synchronized (this) {
-            stream = opened;
+            stream = newStream;
             if (closed) {
-                opened.close();
+                newStream.close();
                 return true;
             }
         }
-        opened.send(
+        newStream.send(
                 WatchRequest.newBuilder()
                         .setCreateRequest(request.toBuilder().setStartRevision(nextRevision))
                         .build());
         WatchResponse created =
-                opened.next()
+                newStream
+                        .next()
                         .orElseThrow(() ->
                                 Status.UNAVAILABLE
                                         .withDescription("the watch was not created")
                                         .asRuntimeException());
         if (created.getCanceled()) {
-            opened.close();
-            if (!tokenRenewed && tokenRefused(created.getCancelReason())) {
+            newStream.close();
+            if (!tokenRenewed && isTokenRejected(created.getCancelReason())) {
                 tokenRenewed = true;
-                client.tokenRefused();
+                client.invalidateToken();
                 return false;
             }
             ended = true;
@@ -238,9 +245,9 @@ public final class Watch implements AutoCloseable {
         return true;
     }
 
-    private boolean tokenRefused(String reason) {
+    private boolean isTokenRejected(String reason) {
         return client.config().credentials().isPresent()
-                && (reason.endsWith(TOKEN_REFUSED) || reason.endsWith(AUTH_CHANGED));
+                && (reason.endsWith(INVALID_AUTH_TOKEN) || reason.endsWith(AUTH_REVISION_OLD));
     }
 
     private synchronized BidiStream<WatchRequest, WatchResponse> current() {
@@ -254,14 +261,14 @@ public final class Watch implements AutoCloseable {
     /** Ends the watch; a waiting {@link #next} returns empty. Harmless when repeated. */
     @Override
     public void close() {
-        BidiStream<WatchRequest, WatchResponse> open;
+        BidiStream<WatchRequest, WatchResponse> currentStream;
         synchronized (this) {
             closed = true;
-            open = stream;
+            currentStream = stream;
             notifyAll();
         }
-        if (open != null) {
-            open.close();
+        if (currentStream != null) {
+            currentStream.close();
         }
     }
 }

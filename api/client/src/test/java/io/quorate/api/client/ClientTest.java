@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.connection.ClientEndpoint;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
@@ -32,11 +34,11 @@ import java.util.concurrent.CountDownLatch;
 @Timeout(60)
 final class ClientTest {
     private final FakeCluster cluster = new FakeCluster();
-    private final List<AutoCloseable> open = new ArrayList<>(List.of(cluster));
+    private final List<AutoCloseable> resources = new ArrayList<>(List.of(cluster));
 
     @AfterEach
     void close() throws Exception {
-        for (AutoCloseable closeable : open.reversed()) {
+        for (AutoCloseable closeable : resources.reversed()) {
             closeable.close();
         }
     }
@@ -47,12 +49,12 @@ final class ClientTest {
 
     private Client client(ClientConfig config) {
         Client client = Client.connect(config);
-        open.add(client);
+        resources.add(client);
         return client;
     }
 
     /** An endpoint at which nobody listens. */
-    private static String nobody() throws IOException {
+    private static String unreachableEndpoint() throws IOException {
         try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return "http://127.0.0.1:" + socket.getLocalPort();
         }
@@ -63,7 +65,7 @@ final class ClientTest {
     }
 
     @Test
-    void whatWasPutIsRead() throws IOException {
+    void getReturnsValueAfterPut() throws IOException {
         Client client = client(cluster.start().endpoint());
         assertEquals(2, client.kv().put("a", "1").getHeader().getRevision());
         assertEquals("1", client.kv().get("a").orElseThrow().getValue().toStringUtf8());
@@ -71,7 +73,7 @@ final class ClientTest {
     }
 
     @Test
-    void callsGoRoundTheMembers() throws IOException {
+    void requestsAreDistributedRoundRobin() throws IOException {
         var first = cluster.start();
         var second = cluster.start();
         Client client = client(first.endpoint(), second.endpoint());
@@ -84,9 +86,9 @@ final class ClientTest {
 
     @Test
     @Tag("ER-68")
-    void endpointThatCannotBeReachedIsSkippedByWritesToo() throws IOException {
+    void writesSkipUnreachableEndpoint() throws IOException {
         var member = cluster.start();
-        Client client = client(nobody(), nobody(), member.endpoint());
+        Client client = client(unreachableEndpoint(), unreachableEndpoint(), member.endpoint());
         for (int i = 0; i < 10; i++) {
             client.kv().put("a", "x" + i);
         }
@@ -94,7 +96,7 @@ final class ClientTest {
     }
 
     @Test
-    void endpointThatAcceptsAndIsSilentIsSkippedByWritesToo() throws IOException {
+    void writesSkipUnresponsiveEndpoint() throws IOException {
         var member = cluster.start();
         try (var silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
             Client client =
@@ -111,14 +113,14 @@ final class ClientTest {
     }
 
     @Test
-    void stoppedMemberIsReplacedByAnother() throws IOException {
+    void failsOverWhenMemberStops() throws IOException {
         var first = cluster.start();
         var second = cluster.start();
-        Relay relay = new Relay(first.port());
-        Client client = client(relay.endpoint(), second.endpoint());
+        ResettingProxy proxy = new ResettingProxy(first.port());
+        Client client = client(proxy.endpoint(), second.endpoint());
         client.kv().get("a");
         client.kv().get("a");
-        relay.close();
+        proxy.close();
         for (int i = 0; i < 20; i++) {
             client.kv().get("a");
         }
@@ -127,18 +129,19 @@ final class ClientTest {
 
     @Test
     @Tag("ER-68")
-    void readsAreRepeatedWhenAMemberIsUnavailable() throws IOException {
-        var bad = cluster.start();
-        var good = cluster.start();
-        bad.rangeFault = Optional.of(Status.UNAVAILABLE.withDescription("etcdserver: no leader"));
-        Client client = client(bad.endpoint(), good.endpoint());
+    void readIsRetriedWhenMemberIsUnavailable() throws IOException {
+        var unavailable = cluster.start();
+        var healthy = cluster.start();
+        unavailable.rangeFault =
+                Optional.of(Status.UNAVAILABLE.withDescription("etcdserver: no leader"));
+        Client client = client(unavailable.endpoint(), healthy.endpoint());
         client.kv().get("a");
-        assertEquals(1, bad.ranges.get());
-        assertEquals(1, good.ranges.get());
+        assertEquals(1, unavailable.ranges.get());
+        assertEquals(1, healthy.ranges.get());
     }
 
     @Test
-    void otherFailuresAreToldAtOnce() throws IOException {
+    void nonRetryableErrorFailsImmediately() throws IOException {
         var member = cluster.start();
         member.rangeFault = Optional.of(Status.OUT_OF_RANGE.withDescription("compacted"));
         Client client = client(member.endpoint());
@@ -149,12 +152,12 @@ final class ClientTest {
     @Test
     @Tag("ER-68")
     @Tag("SE-33")
-    void writesThatMayHaveBeenDoneAreNotRepeated() throws IOException {
+    void writeWithUnknownOutcomeIsNotRetried() throws IOException {
         var member = cluster.start();
         var other = cluster.start();
-        try (Relay relay = new Relay(member.port())) {
-            member.putFault = Optional.of(out -> relay.cut());
-            Client client = client(relay.endpoint(), other.endpoint());
+        try (ResettingProxy proxy = new ResettingProxy(member.port())) {
+            member.putFault = Optional.of(out -> proxy.resetConnections());
+            Client client = client(proxy.endpoint(), other.endpoint());
             assertEquals(Status.Code.UNAVAILABLE, codeOf(() -> client.kv().put("a", "1")));
             assertEquals(1, member.puts.get());
             assertEquals(0, other.puts.get());
@@ -162,9 +165,9 @@ final class ClientTest {
     }
 
     @Test
-    void withoutAnyMemberTheCallTimeoutEndsTheCall() throws IOException {
+    void deadlineExpiresWhenNoMemberIsReachable() throws IOException {
         ClientConfig config =
-                ClientConfig.of(nobody())
+                ClientConfig.of(unreachableEndpoint())
                         .withTimeouts(Duration.ofSeconds(1), Duration.ofMillis(300));
         Client client = client(config);
         var failure = assertThrows(StatusRuntimeException.class, () -> client.kv().put("a", "1"));
@@ -173,8 +176,9 @@ final class ClientTest {
     }
 
     @Test
-    void withoutAnyMemberAndTimeoutTheRetriesRunOut() throws IOException {
-        Client client = client(ClientConfig.of(nobody()).withRetries(3, Duration.ofMillis(1)));
+    void retriesAreExhaustedWhenNoMemberIsReachable() throws IOException {
+        Client client =
+                client(ClientConfig.of(unreachableEndpoint()).withRetries(3, Duration.ofMillis(1)));
         var failure = assertThrows(StatusRuntimeException.class, () -> client.kv().get("a"));
         assertEquals(Status.Code.UNAVAILABLE, failure.getStatus().getCode());
         assertTrue(
@@ -183,14 +187,14 @@ final class ClientTest {
     }
 
     @Test
-    void memberThatComesBackIsUsedAgain() throws IOException {
+    void reconnectsAfterConnectionReset() throws IOException {
         var member = cluster.start();
-        try (Relay relay = new Relay(member.port())) {
-            Client client = client(relay.endpoint());
+        try (ResettingProxy proxy = new ResettingProxy(member.port())) {
+            Client client = client(proxy.endpoint());
             for (int i = 1; i <= 5; i++) {
                 client.kv().get("a");
-                assertEquals(i, relay.accepted());
-                relay.cut();
+                assertEquals(i, proxy.accepted());
+                proxy.resetConnections();
             }
         }
     }
@@ -201,56 +205,57 @@ final class ClientTest {
         CountDownLatch arrived = new CountDownLatch(1);
         member.putFault = Optional.of(out -> arrived.countDown());
         Client client = client(member.endpoint());
-        CompletableFuture<Status.Code> end = new CompletableFuture<>();
+        CompletableFuture<Status.Code> statusCode = new CompletableFuture<>();
         Thread caller =
                 Thread.startVirtualThread(() -> {
                     Status.Code code = codeOf(() -> client.kv().put("a", "1"));
-                    end.complete(Thread.currentThread().isInterrupted() ? code : Status.Code.OK);
+                    statusCode.complete(
+                            Thread.currentThread().isInterrupted() ? code : Status.Code.OK);
                 });
         arrived.await();
         caller.interrupt();
-        assertEquals(Status.Code.CANCELLED, end.get());
+        assertEquals(Status.Code.CANCELLED, statusCode.get());
     }
 
     @Test
-    void closingTheClientEndsItsCalls() throws Exception {
+    void closeCancelsRequestsInFlight() throws Exception {
         var member = cluster.start();
         CountDownLatch arrived = new CountDownLatch(1);
         member.putFault = Optional.of(out -> arrived.countDown());
         Client client = client(member.endpoint());
         var put =
-                client.callLater(
+                client.callAsync(
                         KVGrpc.getPutMethod(),
                         PutRequest.newBuilder().setKey(Keys.of("a")).build(),
-                        Retry.UNSENT_ONLY);
+                        RetryPolicy.NON_IDEMPOTENT);
         arrived.await();
         client.close();
         assertEquals(Status.Code.CANCELLED, codeOf(() -> Client.await(put)));
         assertEquals(Status.Code.CANCELLED, codeOf(() -> client.kv().get("a")));
         Duration timeout = Duration.ofSeconds(30);
-        Client hurried =
+        Client clientWithTimeout =
                 Client.connect(ClientConfig.of(member.endpoint()).withTimeouts(timeout, timeout));
-        hurried.close();
-        assertEquals(Status.Code.CANCELLED, codeOf(() -> hurried.kv().get("a")));
+        clientWithTimeout.close();
+        assertEquals(Status.Code.CANCELLED, codeOf(() -> clientWithTimeout.kv().get("a")));
     }
 
     @Test
-    void manyThreadsShareAClient() throws Exception {
+    void concurrentRequestsShareOneClient() throws Exception {
         var first = cluster.start();
         var second = cluster.start();
         Client client = client(first.endpoint(), second.endpoint());
-        List<CompletableFuture<?>> all = new ArrayList<>();
+        List<CompletableFuture<?>> futures = new ArrayList<>();
         for (int i = 0; i < 2_000; i++) {
-            all.add(
-                    client.callLater(
+            futures.add(
+                    client.callAsync(
                             KVGrpc.getPutMethod(),
                             PutRequest.newBuilder()
                                     .setKey(Keys.of("k" + i))
                                     .setValue(Keys.of("v".repeat(i)))
                                     .build(),
-                            Retry.UNSENT_ONLY));
+                            RetryPolicy.NON_IDEMPOTENT));
         }
-        CompletableFuture.allOf(all.toArray(new CompletableFuture<?>[0])).get();
+        CompletableFuture.allOf(futures.toArray(new CompletableFuture<?>[0])).get();
         assertEquals(2_001, cluster.revision());
         for (int i = 0; i < 2_000; i += 97) {
             assertEquals(i, client.kv().get("k" + i).orElseThrow().getValue().size());
@@ -258,23 +263,23 @@ final class ClientTest {
     }
 
     @Test
-    void tokenIsHadOnceAndRenewedWhenRefused() throws IOException {
-        cluster.demandedToken.set(Optional.of("none yet"));
+    void tokenIsCachedAndRenewedWhenRejected() throws IOException {
+        cluster.requiredToken.set(Optional.of("none yet"));
         ClientConfig config =
                 ClientConfig.of(cluster.start().endpoint()).withCredentials("root", "secret");
         Client client = client(config);
         client.kv().put("a", "1");
         client.kv().put("a", "2");
         assertEquals(1, cluster.logins.get());
-        cluster.demandedToken.set(Optional.of("another"));
+        cluster.requiredToken.set(Optional.of("another"));
         client.kv().put("a", "3");
         assertEquals(2, cluster.logins.get());
         assertEquals(4, cluster.revision());
     }
 
     @Test
-    void wrongPasswordIsToldAsTheServerDoes() throws IOException {
-        cluster.demandedToken.set(Optional.of("none yet"));
+    void wrongPasswordFailsWithServerStatus() throws IOException {
+        cluster.requiredToken.set(Optional.of("none yet"));
         Client client =
                 client(
                         ClientConfig.of(cluster.start().endpoint())
@@ -283,7 +288,7 @@ final class ClientTest {
     }
 
     @Test
-    void credentialsDoNoHarmWhereAuthIsOff() throws IOException {
+    void credentialsAreIgnoredWhenAuthIsDisabled() throws IOException {
         Client client =
                 client(
                         ClientConfig.of(cluster.start().endpoint())
@@ -306,7 +311,7 @@ final class ClientTest {
         var second = cluster.start();
         Client client = client(first.endpoint());
         client.kv().get("a");
-        client.useEndpoints(List.of(second.endpoint()));
+        client.setEndpoints(List.of(second.endpoint()));
         client.kv().get("a");
         client.kv().get("a");
         assertEquals(1, first.ranges.get());
@@ -314,36 +319,43 @@ final class ClientTest {
     }
 
     @Test
-    void endpointsAreReadAsUsersWriteThem() {
-        assertEquals(port("h", 1, false), Endpoint.parse("h:1", false));
-        assertEquals(port("h", 1, true), Endpoint.parse("h:1", true));
-        assertEquals(port("h", 443, true), Endpoint.parse("https://h", false));
-        assertEquals(port("h", 80, false), Endpoint.parse("HTTP://h", true));
+    void parsesEndpointFormats() {
+        assertEquals(tcpEndpoint("h", 1, false), ClientEndpoint.parse("h:1", false));
+        assertEquals(tcpEndpoint("h", 1, true), ClientEndpoint.parse("h:1", true));
+        assertEquals(tcpEndpoint("h", 443, true), ClientEndpoint.parse("https://h", false));
+        assertEquals(tcpEndpoint("h", 80, false), ClientEndpoint.parse("HTTP://h", true));
         assertEquals(List.of("a:1", "b:2"), ClientConfig.of("a:1", "b:2", "").endpoints());
-        assertEquals(port("::1", 2379, false), Endpoint.parse("http://[::1]:2379/", true));
-        assertEquals(port("a_1", 1, true), Endpoint.parse("https://a_1:1", false));
-        assertEquals(port("fe80::1%e", 1, false), Endpoint.parse("http://[fe80::1%25e]:1", false));
-        assertEquals(port("fe80::1%e", 1, false), Endpoint.parse("[fe80::1%e]:1", false));
-        assertEquals("[fe80::1]:1", port("fe80::1%e", 1, false).authority());
-        assertEquals("[::1]:2379", port("::1", 2379, false).authority());
-        assertEquals(file("s", false, "/run/s"), Endpoint.parse("unix:///run/s", false));
-        assertEquals(file("s", true, "/run/s"), Endpoint.parse("unix:///run/s", true));
-        assertEquals(file("s", true, "/run/s"), Endpoint.parse("unixs:///run/s", false));
-        assertEquals(file("s", false, "s:1"), Endpoint.parse("unix://s:1", false));
-        assertEquals(file("s", true, "d/s"), Endpoint.parse("unixs:d/s", false));
-        for (String bad :
+        assertEquals(
+                tcpEndpoint("::1", 2379, false), ClientEndpoint.parse("http://[::1]:2379/", true));
+        assertEquals(tcpEndpoint("a_1", 1, true), ClientEndpoint.parse("https://a_1:1", false));
+        assertEquals(
+                tcpEndpoint("fe80::1%e", 1, false),
+                ClientEndpoint.parse("http://[fe80::1%25e]:1", false));
+        assertEquals(
+                tcpEndpoint("fe80::1%e", 1, false), ClientEndpoint.parse("[fe80::1%e]:1", false));
+        assertEquals("[fe80::1]:1", tcpEndpoint("fe80::1%e", 1, false).authority());
+        assertEquals("[::1]:2379", tcpEndpoint("::1", 2379, false).authority());
+        assertEquals(
+                unixEndpoint("s", false, "/run/s"), ClientEndpoint.parse("unix:///run/s", false));
+        assertEquals(
+                unixEndpoint("s", true, "/run/s"), ClientEndpoint.parse("unix:///run/s", true));
+        assertEquals(
+                unixEndpoint("s", true, "/run/s"), ClientEndpoint.parse("unixs:///run/s", false));
+        assertEquals(unixEndpoint("s", false, "s:1"), ClientEndpoint.parse("unix://s:1", false));
+        assertEquals(unixEndpoint("s", true, "d/s"), ClientEndpoint.parse("unixs:d/s", false));
+        for (String invalid :
                 List.of("", "http://", "ftp://h:1", "h:0", "h:x", "h:70000", "unix://", "unixs:")) {
-            assertThrows(IllegalArgumentException.class, () -> ClientConfig.of(bad), bad);
+            assertThrows(IllegalArgumentException.class, () -> ClientConfig.of(invalid), invalid);
         }
         assertThrows(IllegalArgumentException.class, ClientConfig::of);
     }
 
-    private static Endpoint port(String host, int port, boolean tls) {
-        return new Endpoint(host, port, tls, Optional.empty());
+    private static ClientEndpoint tcpEndpoint(String host, int port, boolean tls) {
+        return new ClientEndpoint(host, port, tls, Optional.empty());
     }
 
-    private static Endpoint file(String name, boolean tls, String file) {
-        return new Endpoint(name, 0, tls, Optional.of(Path.of(file)));
+    private static ClientEndpoint unixEndpoint(String name, boolean tls, String file) {
+        return new ClientEndpoint(name, 0, tls, Optional.of(Path.of(file)));
     }
 
     @Test
@@ -353,7 +365,7 @@ final class ClientTest {
     }
 
     @Test
-    void unreadableRequestsAreTheCallersMistake() throws IOException {
+    void oversizedRequestFailsWithoutBeingSent() throws IOException {
         ClientConfig config =
                 ClientConfig.of(cluster.start().endpoint()).withLimits(100, Integer.MAX_VALUE);
         Client client = client(config);

@@ -51,7 +51,7 @@ import java.util.function.Consumer;
  * As much of a cluster as a client's tests need, on grpc-java's server: members that share one
  * history, and that can be told to misbehave.
  */
-final class FakeCluster implements AutoCloseable {
+public final class FakeCluster implements AutoCloseable {
     static final Metadata.Key<String> TOKEN =
             Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -65,13 +65,13 @@ final class FakeCluster implements AutoCloseable {
     volatile long ttl = 2;
 
     final Map<Long, AtomicInteger> renewals = new HashMap<>();
-    final AtomicReference<Optional<String>> demandedToken = new AtomicReference<>(Optional.empty());
+    final AtomicReference<Optional<String>> requiredToken = new AtomicReference<>(Optional.empty());
     final AtomicInteger logins = new AtomicInteger();
     final List<Metadata> metadata = new ArrayList<>();
     private final List<Server> servers = new ArrayList<>();
 
     /** A member of its own port. */
-    final class FakeMember {
+    public final class FakeMember {
         final AtomicInteger puts = new AtomicInteger();
         final AtomicInteger ranges = new AtomicInteger();
 
@@ -81,20 +81,20 @@ final class FakeCluster implements AutoCloseable {
         volatile Optional<Status> rangeFault = Optional.empty();
         private final Server server;
 
-        FakeMember(NettyServerBuilder builder) throws IOException {
+        public FakeMember(NettyServerBuilder builder) throws IOException {
             server =
                     builder.executor(Executors.newVirtualThreadPerTaskExecutor())
-                            .addService(new Kv(this))
-                            .addService(new Watches())
-                            .addService(new Leases())
-                            .addService(new Logins())
-                            .intercept(new Seen())
+                            .addService(new KvService(this))
+                            .addService(new WatchService())
+                            .addService(new LeaseService())
+                            .addService(new AuthService())
+                            .intercept(new AuthInterceptor())
                             .build()
                             .start();
             servers.add(server);
         }
 
-        int port() {
+        public int port() {
             return server.getPort();
         }
 
@@ -103,18 +103,18 @@ final class FakeCluster implements AutoCloseable {
         }
     }
 
-    static NettyServerBuilder anyPort() {
+    public static NettyServerBuilder ephemeralPortBuilder() {
         return NettyServerBuilder.forAddress(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     }
 
     FakeMember start() throws IOException {
-        return new FakeMember(anyPort());
+        return new FakeMember(ephemeralPortBuilder());
     }
 
     // ---- the history
 
-    synchronized long revision() {
+    public synchronized long revision() {
         return history.size();
     }
 
@@ -162,9 +162,10 @@ final class FakeCluster implements AutoCloseable {
 
     private synchronized void watch(
             WatchCreateRequest request, ServerCallStreamObserver<WatchResponse> out) {
-        long from = request.getStartRevision() == 0 ? revision() + 1 : request.getStartRevision();
+        long startRevision =
+                request.getStartRevision() == 0 ? revision() + 1 : request.getStartRevision();
         out.onNext(WatchResponse.newBuilder().setHeader(header()).setCreated(true).build());
-        if (from < compacted) {
+        if (startRevision < compacted) {
             out.onNext(
                     WatchResponse.newBuilder()
                             .setCanceled(true)
@@ -173,7 +174,7 @@ final class FakeCluster implements AutoCloseable {
             return;
         }
         FakeWatch watch = new FakeWatch(request, out);
-        for (long revision = from; revision <= history.size(); revision++) {
+        for (long revision = startRevision; revision <= history.size(); revision++) {
             watch.send(revision, history.get((int) revision - 1));
         }
         watches.add(watch);
@@ -217,10 +218,10 @@ final class FakeCluster implements AutoCloseable {
 
     // ---- the services
 
-    private final class Kv extends KVGrpc.KVImplBase {
+    private final class KvService extends KVGrpc.KVImplBase {
         private final FakeMember member;
 
-        Kv(FakeMember member) {
+        KvService(FakeMember member) {
             this.member = member;
         }
 
@@ -253,13 +254,13 @@ final class FakeCluster implements AutoCloseable {
         }
     }
 
-    private final class Watches extends WatchGrpc.WatchImplBase {
+    private final class WatchService extends WatchGrpc.WatchImplBase {
         @Override
         public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> out) {
             var call = (ServerCallStreamObserver<WatchResponse>) out;
             // Without it grpc-java throws when the client is gone.
             call.setOnCancelHandler(() -> {});
-            return new Ignorant<>() {
+            return new RequestObserver<>() {
                 @Override
                 public void onNext(WatchRequest request) {
                     if (request.hasCreateRequest()) {
@@ -278,7 +279,7 @@ final class FakeCluster implements AutoCloseable {
         }
     }
 
-    private final class Leases extends LeaseGrpc.LeaseImplBase {
+    private final class LeaseService extends LeaseGrpc.LeaseImplBase {
         @Override
         public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> out) {
             synchronized (renewals) {
@@ -294,7 +295,7 @@ final class FakeCluster implements AutoCloseable {
         public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
                 StreamObserver<LeaseKeepAliveResponse> out) {
             ((ServerCallStreamObserver<LeaseKeepAliveResponse>) out).setOnCancelHandler(() -> {});
-            return new Ignorant<>() {
+            return new RequestObserver<>() {
                 @Override
                 public void onNext(LeaseKeepAliveRequest request) {
                     AtomicInteger count;
@@ -314,12 +315,12 @@ final class FakeCluster implements AutoCloseable {
         }
     }
 
-    private final class Logins extends AuthGrpc.AuthImplBase {
+    private final class AuthService extends AuthGrpc.AuthImplBase {
         @Override
         public void authenticate(
                 AuthenticateRequest request, StreamObserver<AuthenticateResponse> out) {
-            int n = logins.incrementAndGet();
-            if (demandedToken.get().isEmpty()) {
+            int loginCount = logins.incrementAndGet();
+            if (requiredToken.get().isEmpty()) {
                 out.onError(
                         Status.FAILED_PRECONDITION
                                 .withDescription("etcdserver: authentication is not enabled")
@@ -335,15 +336,15 @@ final class FakeCluster implements AutoCloseable {
                                 .asRuntimeException());
                 return;
             }
-            String token = "token-" + n;
-            demandedToken.set(Optional.of(token));
+            String token = "token-" + loginCount;
+            requiredToken.set(Optional.of(token));
             out.onNext(AuthenticateResponse.newBuilder().setToken(token).build());
             out.onCompleted();
         }
     }
 
     /** Notes the metadata and asks for the token, if one is demanded. */
-    private final class Seen implements ServerInterceptor {
+    private final class AuthInterceptor implements ServerInterceptor {
         @Override
         public <Q, S> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
@@ -351,8 +352,8 @@ final class FakeCluster implements AutoCloseable {
                 metadata.add(headers);
             }
             boolean login = call.getMethodDescriptor().getServiceName().endsWith("Auth");
-            Optional<String> wanted = demandedToken.get();
-            if (!login && wanted.isPresent() && !wanted.get().equals(headers.get(TOKEN))) {
+            Optional<String> required = requiredToken.get();
+            if (!login && required.isPresent() && !required.get().equals(headers.get(TOKEN))) {
                 call.close(
                         Status.UNAUTHENTICATED.withDescription("etcdserver: invalid auth token"),
                         new Metadata());
@@ -362,7 +363,7 @@ final class FakeCluster implements AutoCloseable {
         }
     }
 
-    private abstract static class Ignorant<T> implements StreamObserver<T> {
+    private abstract static class RequestObserver<T> implements StreamObserver<T> {
         @Override
         public void onError(Throwable t) {
             // The client has gone; the observer is found cancelled.

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.connection.ClientConfig;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -26,128 +27,133 @@ import java.util.concurrent.atomic.AtomicInteger;
 @Timeout(60)
 final class LeaseKeepAliveTest {
     private final FakeCluster cluster = new FakeCluster();
-    private final List<AutoCloseable> open = new ArrayList<>(List.of(cluster));
+    private final List<AutoCloseable> resources = new ArrayList<>(List.of(cluster));
 
     @AfterEach
     void close() throws Exception {
-        for (AutoCloseable closeable : open.reversed()) {
+        for (AutoCloseable closeable : resources.reversed()) {
             closeable.close();
         }
     }
 
-    private <T extends AutoCloseable> T opened(T closeable) {
-        open.add(closeable);
+    private <T extends AutoCloseable> T closeLater(T closeable) {
+        resources.add(closeable);
         return closeable;
     }
 
-    private void lease(long id) {
+    private void createLease(long id) {
         synchronized (cluster.renewals) {
             cluster.renewals.put(id, new AtomicInteger());
         }
     }
 
     private Client client(String... endpoints) {
-        return opened(Client.connect(ClientConfig.of(endpoints)));
+        return closeLater(Client.connect(ClientConfig.of(endpoints)));
     }
 
     @Test
-    void renewalsGoOnAfterTheConnectionWasCut() throws Exception {
+    void renewalsResumeAfterConnectionReset() throws Exception {
         // A new connection may take a slow machine a while.
         cluster.ttl = 6;
-        lease(7);
-        Relay relay = opened(new Relay(cluster.start().port()));
-        Client client = client(relay.endpoint());
+        createLease(7);
+        ResettingProxy proxy = closeLater(new ResettingProxy(cluster.start().port()));
+        Client client = client(proxy.endpoint());
         var renewed = new LinkedBlockingQueue<Long>();
-        try (var kept = client.leases().keepAlive(7, answer -> renewed.add(answer.getTTL()))) {
+        try (var keepAlive =
+                client.leases().keepAlive(7, response -> renewed.add(response.getTTL()))) {
             assertEquals(6, renewed.take());
             for (int i = 0; i < 3; i++) {
-                relay.cut();
+                proxy.resetConnections();
                 renewed.clear();
                 assertEquals(6, renewed.take());
             }
-            assertFalse(kept.ended().isDone());
-            assertTrue(relay.accepted() >= 4);
+            assertFalse(keepAlive.completion().isDone());
+            assertTrue(proxy.accepted() >= 4);
         }
     }
 
     @Test
-    void manyLeasesShareAStream() throws Exception {
+    void allLeasesShareOneStream() throws Exception {
         int leases = 1_000;
         // So many may keep a slow machine for a while.
         cluster.ttl = 12;
         for (int i = 1; i <= leases; i++) {
-            lease(i);
+            createLease(i);
         }
         // The first answers may take as long as connecting may, and a cold server is slow.
         ClientConfig config =
                 ClientConfig.of(cluster.start().endpoint())
                         .withTimeouts(Duration.ofSeconds(40), Duration.ZERO);
-        Client client = opened(Client.connect(config));
-        CountDownLatch twice = new CountDownLatch(2 * leases);
-        List<LeaseKeepAlive> kept = new ArrayList<>();
+        Client client = closeLater(Client.connect(config));
+        CountDownLatch renewedTwice = new CountDownLatch(2 * leases);
+        List<LeaseKeepAlive> keepAlives = new ArrayList<>();
         for (int i = 1; i <= leases; i++) {
-            AtomicInteger mine = new AtomicInteger();
-            kept.add(
+            AtomicInteger renewals = new AtomicInteger();
+            keepAlives.add(
                     client.leases()
                             .keepAlive(
                                     i,
-                                    answer -> {
-                                        if (mine.incrementAndGet() <= 2) {
-                                            twice.countDown();
+                                    response -> {
+                                        if (renewals.incrementAndGet() <= 2) {
+                                            renewedTwice.countDown();
                                         }
                                     }));
         }
-        twice.await();
+        renewedTwice.await();
         long streams;
         synchronized (cluster.metadata) {
             streams = cluster.metadata.size();
         }
         assertEquals(1, streams);
-        kept.forEach(LeaseKeepAlive::close);
+        keepAlives.forEach(LeaseKeepAlive::close);
     }
 
     @Test
     @Tag("LE-07")
-    void lostLeaseIsToldOnceAndOthersGoOn() throws Exception {
-        lease(7);
+    void lostLeaseFailsWithoutAffectingOthers() throws Exception {
+        createLease(7);
         Client client = client(cluster.start().endpoint());
         var renewed = new LinkedBlockingQueue<Long>();
-        try (var good = client.leases().keepAlive(7, answer -> renewed.add(answer.getTTL()));
-                var gone = client.leases().keepAlive(8)) {
-            var failure = assertThrows(ExecutionException.class, () -> gone.ended().get());
+        try (var existing =
+                        client.leases().keepAlive(7, response -> renewed.add(response.getTTL()));
+                var missing = client.leases().keepAlive(8)) {
+            var failure = assertThrows(ExecutionException.class, () -> missing.completion().get());
             assertEquals(Status.Code.NOT_FOUND, Status.fromThrowable(failure.getCause()).getCode());
             renewed.take();
-            assertFalse(good.ended().isDone());
+            assertFalse(existing.completion().isDone());
         }
     }
 
     @Test
-    void closedKeepAliveEndsQuietlyAndMayBeBegunAgain() throws Exception {
-        lease(7);
+    void closedKeepAliveCompletesNormallyAndCanRestart() throws Exception {
+        createLease(7);
         Client client = client(cluster.start().endpoint());
         for (int i = 0; i < 3; i++) {
             var renewed = new LinkedBlockingQueue<Long>();
-            var kept = client.leases().keepAlive(7, answer -> renewed.add(answer.getTTL()));
+            var keepAlive =
+                    client.leases().keepAlive(7, response -> renewed.add(response.getTTL()));
             renewed.take();
-            kept.close();
-            kept.ended().get();
+            keepAlive.close();
+            keepAlive.completion().get();
         }
     }
 
     @Test
-    void leaseThatCannotBeRenewedInTimeIsGivenUp() throws Exception {
-        lease(7);
-        Relay relay = new Relay(cluster.start().port());
+    void keepAliveFailsWhenTtlElapsesWithoutResponse() throws Exception {
+        createLease(7);
+        ResettingProxy proxy = new ResettingProxy(cluster.start().port());
         Client client =
-                opened(
+                closeLater(
                         Client.connect(
-                                ClientConfig.of(relay.endpoint())
+                                ClientConfig.of(proxy.endpoint())
                                         .withTimeouts(Duration.ofSeconds(1), Duration.ZERO)));
         var renewed = new LinkedBlockingQueue<Long>();
-        try (var kept = client.leases().keepAlive(7, answer -> renewed.add(answer.getTTL()))) {
+        try (var keepAlive =
+                client.leases().keepAlive(7, response -> renewed.add(response.getTTL()))) {
             renewed.take();
-            relay.close();
-            var failure = assertThrows(ExecutionException.class, () -> kept.ended().get());
+            proxy.close();
+            var failure =
+                    assertThrows(ExecutionException.class, () -> keepAlive.completion().get());
             assertEquals(
                     Status.Code.DEADLINE_EXCEEDED,
                     Status.fromThrowable(failure.getCause()).getCode());
@@ -155,13 +161,13 @@ final class LeaseKeepAliveTest {
     }
 
     @Test
-    void onceIsOnce() throws IOException {
-        lease(7);
+    void keepAliveOnceReturnsTtlOrNotFound() throws IOException {
+        createLease(7);
         Client client = client(cluster.start().endpoint());
         assertEquals(2, client.leases().keepAliveOnce(7).getTTL());
-        var gone =
+        var missing =
                 assertThrows(StatusRuntimeException.class, () -> client.leases().keepAliveOnce(8));
-        assertEquals(Status.Code.NOT_FOUND, gone.getStatus().getCode());
-        assertEquals("etcdserver: requested lease not found", gone.getStatus().getDescription());
+        assertEquals(Status.Code.NOT_FOUND, missing.getStatus().getCode());
+        assertEquals("etcdserver: requested lease not found", missing.getStatus().getDescription());
     }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.mvcc.Event;
@@ -28,27 +29,27 @@ import java.util.concurrent.CompletableFuture;
 final class WatchTest {
     private final long seed = Long.getLong("seed", System.nanoTime());
     private final FakeCluster cluster = new FakeCluster();
-    private final List<AutoCloseable> open = new ArrayList<>(List.of(cluster));
+    private final List<AutoCloseable> resources = new ArrayList<>(List.of(cluster));
 
     @AfterEach
     void close() throws Exception {
-        for (AutoCloseable closeable : open.reversed()) {
+        for (AutoCloseable closeable : resources.reversed()) {
             closeable.close();
         }
     }
 
-    private <T extends AutoCloseable> T opened(T closeable) {
-        open.add(closeable);
+    private <T extends AutoCloseable> T closeLater(T closeable) {
+        resources.add(closeable);
         return closeable;
     }
 
     private Client client(String... endpoints) {
-        return opened(
+        return closeLater(
                 Client.connect(ClientConfig.of(endpoints).withRetries(100, Duration.ofMillis(2))));
     }
 
     @Test
-    void changesAfterTheWatchWasMadeAreSeen() throws IOException {
+    void observesChangesAfterCreation() throws IOException {
         Client client = client(cluster.start().endpoint());
         client.kv().put("a", "0");
         try (Watch watch = client.watch("a")) {
@@ -60,13 +61,13 @@ final class WatchTest {
     }
 
     @Test
-    void watchFromNowMissesNothingWhenCutBeforeItsFirstEvent() throws IOException {
+    void missesNoEventsWhenDisconnectedBeforeFirstEvent() throws IOException {
         var member = cluster.start();
-        Relay relay = opened(new Relay(member.port()));
-        Client client = client(relay.endpoint());
+        ResettingProxy proxy = closeLater(new ResettingProxy(member.port()));
+        Client client = client(proxy.endpoint());
         cluster.put("0", "a");
         try (Watch watch = client.watch("a")) {
-            relay.cut();
+            proxy.resetConnections();
             cluster.put("1", "a");
             cluster.put("2", "a");
             assertEquals(3, watch.next().orElseThrow().getEvents(0).getKv().getModRevision());
@@ -78,16 +79,20 @@ final class WatchTest {
     @ParameterizedTest
     @Tag("WA-21")
     @ValueSource(booleans = {false, true})
-    void everyRevisionComesOnceAndWholeOverConnectionsThatBreak(boolean fragment) throws Exception {
+    void deliversEachRevisionExactlyOnceAcrossReconnects(boolean fragment) throws Exception {
         System.out.println("seed " + seed);
         Random random = new Random(seed);
         int revisions = 2_000;
         var first = cluster.start();
         var second = cluster.start();
-        Random budgets = new Random(seed + 1);
-        Relay one = opened(new Relay(first.port(), () -> 400 + budgets.nextInt(20_000)));
-        Relay two = opened(new Relay(second.port(), () -> 400 + budgets.nextInt(20_000)));
-        Client client = client(one.endpoint(), two.endpoint());
+        Random byteLimits = new Random(seed + 1);
+        ResettingProxy firstProxy =
+                closeLater(
+                        new ResettingProxy(first.port(), () -> 400 + byteLimits.nextInt(20_000)));
+        ResettingProxy secondProxy =
+                closeLater(
+                        new ResettingProxy(second.port(), () -> 400 + byteLimits.nextInt(20_000)));
+        Client client = client(firstProxy.endpoint(), secondProxy.endpoint());
         var request =
                 WatchCreateRequest.newBuilder()
                         .setKey(Keys.of("k"))
@@ -96,7 +101,7 @@ final class WatchTest {
                         .build();
         int connectionsBefore;
         try (Watch watch = client.watch(request)) {
-            connectionsBefore = one.accepted() + two.accepted();
+            connectionsBefore = firstProxy.accepted() + secondProxy.accepted();
             CompletableFuture<Void> writer =
                     CompletableFuture.runAsync(() -> {
                         for (int i = 0; i < revisions; i++) {
@@ -121,16 +126,16 @@ final class WatchTest {
             }
             writer.get();
         }
-        int connections = one.accepted() + two.accepted() - connectionsBefore;
+        int connections = firstProxy.accepted() + secondProxy.accepted() - connectionsBefore;
         assertTrue(connections > 5, () -> "only " + connections + " reconnects");
     }
 
     @Test
     @Tag("WA-26")
-    void progressMovesTheRevisionToResumeFrom() throws IOException {
+    void progressNotificationAdvancesResumeRevision() throws IOException {
         var member = cluster.start();
-        Relay relay = opened(new Relay(member.port()));
-        Client client = client(relay.endpoint());
+        ResettingProxy proxy = closeLater(new ResettingProxy(member.port()));
+        Client client = client(proxy.endpoint());
         try (Watch watch = client.watch("a")) {
             for (int i = 0; i < 9; i++) {
                 cluster.put("x", List.of().toArray(new String[0]));
@@ -142,7 +147,7 @@ final class WatchTest {
             assertEquals(11, watch.nextRevision());
             // What is compacted meanwhile was before that: the watch goes on.
             cluster.compact(10);
-            relay.cut();
+            proxy.resetConnections();
             cluster.put("1", "a");
             assertEquals(11, watch.next().orElseThrow().getEvents(0).getKv().getModRevision());
         }
@@ -151,7 +156,7 @@ final class WatchTest {
     @Test
     @Tag("WA-10")
     @Tag("WA-11")
-    void compactedRevisionEndsTheWatchAndTellsWhereToStart() throws IOException {
+    void compactedRevisionCancelsWatchWithCompactRevision() throws IOException {
         for (int i = 0; i < 9; i++) {
             cluster.put("x", "a");
         }
@@ -170,7 +175,7 @@ final class WatchTest {
     }
 
     @Test
-    void closeEndsAWaitingReader() throws Exception {
+    void closeUnblocksWaitingReader() throws Exception {
         Client client = client(cluster.start().endpoint());
         Watch watch = client.watch("a");
         CompletableFuture<Optional<WatchResponse>> reader =
@@ -180,12 +185,12 @@ final class WatchTest {
     }
 
     @Test
-    void closeEndsAReaderThatLooksForAMember() throws Exception {
+    void closeUnblocksReconnectingReader() throws Exception {
         var member = cluster.start();
-        Relay relay = new Relay(member.port());
-        Client client = client(relay.endpoint());
+        ResettingProxy proxy = new ResettingProxy(member.port());
+        Client client = client(proxy.endpoint());
         Watch watch = client.watch("a");
-        relay.close();
+        proxy.close();
         CompletableFuture<Optional<WatchResponse>> reader =
                 CompletableFuture.supplyAsync(watch::next);
         watch.close();
@@ -193,15 +198,15 @@ final class WatchTest {
     }
 
     @Test
-    void unreadWatchHoldsUpNobodyElse() throws IOException {
+    void unreadWatchDoesNotBlockOtherRequests() throws IOException {
         Client client = client(cluster.start().endpoint());
         try (Watch slow = client.watch("a");
-                Watch quick = client.watch("a")) {
+                Watch fast = client.watch("a")) {
             String large = "x".repeat(100_000);
             for (int i = 0; i < 100; i++) {
                 cluster.put(large, "a");
                 assertEquals(
-                        i + 2, quick.next().orElseThrow().getEvents(0).getKv().getModRevision());
+                        i + 2, fast.next().orElseThrow().getEvents(0).getKv().getModRevision());
             }
             client.kv().put("b", "1");
             for (int i = 0; i < 100; i++) {

@@ -5,13 +5,13 @@ import java.util.Arrays;
 /** Bytes that are being written: of the wire form or of JSON. Not thread-safe. */
 final class ByteOutput {
     /** Digits of 2^64 - 1. */
-    private static final int LONG_DIGITS = 20;
+    private static final int MAX_LONG_DIGITS = 20;
 
     private byte[] bytes;
     private int length;
 
-    ByteOutput(int expected) {
-        this.bytes = new byte[Math.max(16, expected)];
+    ByteOutput(int initialCapacity) {
+        this.bytes = new byte[Math.max(16, initialCapacity)];
     }
 
     int length() {
@@ -19,83 +19,83 @@ final class ByteOutput {
     }
 
     void put(int b) {
-        room(1);
+        ensureCapacity(1);
         bytes[length++] = (byte) b;
     }
 
-    void put(byte[] more) {
-        put(more, 0, more.length);
+    void put(byte[] source) {
+        put(source, 0, source.length);
     }
 
-    void put(byte[] more, int from, int to) {
-        int n = to - from;
-        room(n);
-        System.arraycopy(more, from, bytes, length, n);
-        length += n;
+    void put(byte[] source, int from, int to) {
+        int count = to - from;
+        ensureCapacity(count);
+        System.arraycopy(source, from, bytes, length, count);
+        length += count;
     }
 
     /** Seven bits to a byte, the lowest first. */
-    void varint(long value) {
-        room(10);
-        long rest = value;
-        while ((rest & ~0x7fL) != 0) {
-            bytes[length++] = (byte) (rest & 0x7f | 0x80);
-            rest >>>= 7;
+    void putVarint(long value) {
+        ensureCapacity(10);
+        long remaining = value;
+        while ((remaining & ~0x7fL) != 0) {
+            bytes[length++] = (byte) (remaining & 0x7f | 0x80);
+            remaining >>>= 7;
         }
-        bytes[length++] = (byte) rest;
+        bytes[length++] = (byte) remaining;
     }
 
     /** Puts, before what was written since {@code start}, how many bytes that are. */
     void insertLength(int start) {
-        int n = length - start;
-        int width = (38 - Integer.numberOfLeadingZeros(n | 1)) / 7;
-        room(width);
-        System.arraycopy(bytes, start, bytes, start + width, n);
+        int count = length - start;
+        int width = (38 - Integer.numberOfLeadingZeros(count | 1)) / 7;
+        ensureCapacity(width);
+        System.arraycopy(bytes, start, bytes, start + width, count);
         length = start;
-        varint(n);
-        length += n;
+        putVarint(count);
+        length += count;
     }
 
-    void decimal(long value) {
+    void putDecimal(long value) {
         if (value < 0) {
             put('-');
         }
         // The absolute value of the smallest one is right as an unsigned number.
-        unsignedDecimal(Math.abs(value));
+        putUnsignedDecimal(Math.abs(value));
     }
 
-    void unsignedDecimal(long value) {
-        room(LONG_DIGITS);
-        long rest = value;
-        int at = length + digits(value);
-        length = at;
-        if (rest < 0) {
-            long tenth = Long.divideUnsigned(rest, 10);
-            bytes[--at] = (byte) ('0' + rest - tenth * 10);
-            rest = tenth;
+    void putUnsignedDecimal(long value) {
+        ensureCapacity(MAX_LONG_DIGITS);
+        long remaining = value;
+        int position = length + digitCount(value);
+        length = position;
+        if (remaining < 0) {
+            long quotient = Long.divideUnsigned(remaining, 10);
+            bytes[--position] = (byte) ('0' + remaining - quotient * 10);
+            remaining = quotient;
         }
         do {
-            bytes[--at] = (byte) ('0' + rest % 10);
-            rest /= 10;
-        } while (rest != 0);
+            bytes[--position] = (byte) ('0' + remaining % 10);
+            remaining /= 10;
+        } while (remaining != 0);
     }
 
-    private static int digits(long unsigned) {
+    private static int digitCount(long unsigned) {
         if (unsigned < 0) {
             return Long.compareUnsigned(unsigned, -8_446_744_073_709_551_616L) < 0
-                    ? LONG_DIGITS - 1
-                    : LONG_DIGITS;
+                    ? MAX_LONG_DIGITS - 1
+                    : MAX_LONG_DIGITS;
         }
-        int n = 1;
-        for (long rest = unsigned; rest >= 10; rest /= 10) {
-            n++;
+        int count = 1;
+        for (long remaining = unsigned; remaining >= 10; remaining /= 10) {
+            count++;
         }
-        return n;
+        return count;
     }
 
-    private void room(int n) {
-        if (bytes.length - length < n) {
-            bytes = Arrays.copyOf(bytes, Math.max(2 * bytes.length, length + n));
+    private void ensureCapacity(int count) {
+        if (bytes.length - length < count) {
+            bytes = Arrays.copyOf(bytes, Math.max(2 * bytes.length, length + count));
         }
     }
 

@@ -33,21 +33,21 @@ class GatewayJsonFuzzTest {
         if (input.length == 0) return;
         int type = input[0] & 3;
         int chunk = 1 + (input[0] >> 2 & 63);
-        var values = new JsonValues();
-        for (int at = 1; at < input.length; at += chunk) {
-            values.add(input, at, Math.min(chunk, input.length - at));
-            while (values.next()) checkRoundTrip(type, values);
+        var scanner = new JsonValueScanner();
+        for (int position = 1; position < input.length; position += chunk) {
+            scanner.add(input, position, Math.min(chunk, input.length - position));
+            while (scanner.next()) checkRoundTrip(type, scanner);
         }
-        values.end();
-        while (values.next()) checkRoundTrip(type, values);
+        scanner.endOfInput();
+        while (scanner.next()) checkRoundTrip(type, scanner);
     }
 
-    private static void checkRoundTrip(int type, JsonValues value) throws Exception {
+    private static void checkRoundTrip(int type, JsonValueScanner value) throws Exception {
         GatewayJson codec = CODECS.get(type);
         Parser<? extends Message> parser = TYPES.get(type).getParserForType();
         Message message = parser.parseFrom(codec.parse(value));
         byte[] json = codec.write(message.toByteArray(), NONE, NONE);
-        var written = new JsonValues(json, json.length);
+        var written = new JsonValueScanner(json, json.length);
         assertTrue(assertDoesNotThrow(written::next));
         assertEquals(message, parser.parseFrom(assertDoesNotThrow(() -> codec.parse(written))));
     }

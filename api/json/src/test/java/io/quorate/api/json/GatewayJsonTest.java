@@ -45,31 +45,32 @@ final class GatewayJsonTest {
                     .build();
 
     private static String json(Message message) {
-        byte[] none = new byte[0];
+        byte[] empty = new byte[0];
         byte[] json =
                 GatewayJson.of(message.getDescriptorForType())
-                        .write(message.toByteArray(), none, none);
+                        .write(message.toByteArray(), empty, empty);
         return new String(json, StandardCharsets.UTF_8);
     }
 
-    private static <B extends Message.Builder> B read(String text, B into) throws JsonException {
+    private static <B extends Message.Builder> B parse(String text, B builder)
+            throws JsonException {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        JsonValues values = new JsonValues(bytes, bytes.length);
-        assertTrue(values.next());
-        byte[] wire = GatewayJson.of(into.getDescriptorForType()).parse(values);
+        JsonValueScanner scanner = new JsonValueScanner(bytes, bytes.length);
+        assertTrue(scanner.next());
+        byte[] serialized = GatewayJson.of(builder.getDescriptorForType()).parse(scanner);
         try {
-            into.mergeFrom(wire);
+            builder.mergeFrom(serialized);
         } catch (InvalidProtocolBufferException e) {
             throw new AssertionError(e);
         }
-        return into;
+        return builder;
     }
 
     @Test
     @Tag("GW-04")
     @Tag("GW-23")
     @Tag("SE-27")
-    void gatewayShapeHasStringsForWideIntegers() {
+    void writes64BitIntegersAsStrings() {
         var put = PutResponse.newBuilder().setHeader(HEADER).build();
         assertEquals(
                 "{\"header\":{\"cluster_id\":\"17368989521238926805\","
@@ -82,9 +83,9 @@ final class GatewayJsonTest {
 
     @Test
     @Tag("GW-24")
-    void gatewayReadsATransactionInBothSpellings() throws JsonException {
-        var read =
-                read(
+    void acceptsProtoAndCamelCaseNames() throws JsonException {
+        var parsed =
+                parse(
                         "{\"compare\":[{\"key\":\"Zm9v\",\"result\":\"EQUAL\",\"target\":\"CREATE\",\"create_revision\":\"0\"}],"
                                 + "\"success\":[{\"requestPut\":{\"key\":\"Zm9v\",\"value\":\"YmFy\"}}]}",
                         TxnRequest.newBuilder());
@@ -103,7 +104,7 @@ final class GatewayJsonTest {
                                                         .setKey(ByteString.copyFromUtf8("foo"))
                                                         .setValue(ByteString.copyFromUtf8("bar"))))
                         .build();
-        assertEquals(expected, read.build());
+        assertEquals(expected, parsed.build());
     }
 
     @ParameterizedTest
@@ -117,11 +118,11 @@ final class GatewayJsonTest {
                 "`{\"key\":\"YQ==\",\"limit\":null}`",
                 "`\n{ \"key\" : \"\\u0059Q==\" }\n`",
             })
-    void lenientInEveryWayTheGatewayIs(String text) throws JsonException {
-        var read = read(text, RangeRequest.newBuilder());
+    void acceptsSameLenientInputAsEtcd(String text) throws JsonException {
+        var parsed = parse(text, RangeRequest.newBuilder());
         assertEquals(
                 RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build(),
-                read.build());
+                parsed.build());
     }
 
     @ParameterizedTest
@@ -134,20 +135,20 @@ final class GatewayJsonTest {
         "-1,-1",
         "9223372036854775807,9223372036854775807"
     })
-    void integersComeInManyForms(String text, long value) throws JsonException {
-        var read = read("{\"limit\":" + text + "}", RangeRequest.newBuilder());
-        assertEquals(value, read.getLimit());
+    void acceptsAllIntegerNotations(String text, long value) throws JsonException {
+        var parsed = parse("{\"limit\":" + text + "}", RangeRequest.newBuilder());
+        assertEquals(value, parsed.getLimit());
     }
 
     @Test
     @Tag("GW-04")
-    void enumsComeByNameAndByNumber() throws JsonException {
+    void acceptsEnumNamesAndNumbers() throws JsonException {
         for (String order : List.of("\"DESCEND\"", "2", "2.0")) {
-            var read = read("{\"sortOrder\":" + order + "}", RangeRequest.newBuilder());
-            assertEquals(RangeRequest.SortOrder.DESCEND, read.getSortOrder());
+            var parsed = parse("{\"sortOrder\":" + order + "}", RangeRequest.newBuilder());
+            assertEquals(RangeRequest.SortOrder.DESCEND, parsed.getSortOrder());
         }
-        var odd = read("{\"sort_order\":7}", RangeRequest.newBuilder());
-        assertEquals(7, odd.getSortOrderValue());
+        var unknownValue = parse("{\"sort_order\":7}", RangeRequest.newBuilder());
+        assertEquals(7, unknownValue.getSortOrderValue());
     }
 
     @ParameterizedTest
@@ -156,58 +157,62 @@ final class GatewayJsonTest {
             quoteCharacter = '`',
             delimiter = '|',
             value = {
-                "{\"key\":\"YQ==\",\"limit\":\"1x\"}|proto: (line 1:23): invalid value for int64 field limit: \"1x\"",
+                "{\"key\":\"YQ==\",\"limit\":\"1x\"}|proto: (line 1:23): invalid value for int64"
+                        + " field limit: \"1x\"",
                 "{\"key\":5}|proto: (line 1:8): invalid value for bytes field key: 5",
                 "{\"key\":\"!!\"}|proto: (line 1:8): invalid value for bytes field key: \"!!\"",
-                "{\"key\":\"YQ==\",\"limit\":1.5}|proto: (line 1:23): invalid value for int64 field limit: 1.5",
-                "{\"keysOnly\":\"true\"}|proto: (line 1:13): invalid value for bool field keysOnly: \"true\"",
-                "{\"limit\":99999999999999999999}|proto: (line 1:10): invalid value for int64 field limit: 99999999999999999999",
+                "{\"key\":\"YQ==\",\"limit\":1.5}|proto: (line 1:23): invalid value for int64 field"
+                        + " limit: 1.5",
+                "{\"keysOnly\":\"true\"}|proto: (line 1:13): invalid value for bool field keysOnly:"
+                        + " \"true\"",
+                "{\"limit\":99999999999999999999}|proto: (line 1:10): invalid value for int64 field"
+                        + " limit: 99999999999999999999",
                 "{\"key\":\"YQ==\",\"key\":\"YQ==\"}|proto: (line 1:15): duplicate field \"key\"",
-                "{\"key\":\"YQ==\",\"range_end\":\"AA==\",\"rangeEnd\":\"AA==\"}|proto: (line 1:34): duplicate field \"rangeEnd\"",
+                "{\"key\":\"YQ==\",\"range_end\":\"AA==\",\"rangeEnd\":\"AA==\"}|proto: (line"
+                        + " 1:34): duplicate field \"rangeEnd\"",
                 "null|proto: syntax error (line 1:1): unexpected token null",
                 "[|unexpected EOF",
             })
-    void refusesInProtojsonsWords(String text, String message) {
-        var refused =
-                assertThrows(JsonException.class, () -> read(text, RangeRequest.newBuilder()));
-        assertEquals(message, refused.getMessage());
+    void errorMessagesMatchProtojson(String text, String message) {
+        var error = assertThrows(JsonException.class, () -> parse(text, RangeRequest.newBuilder()));
+        assertEquals(message, error.getMessage());
     }
 
     @Test
     @Tag("GW-24")
-    void twoOfAOneofAreRefused() {
-        var refused =
+    void rejectsTwoFieldsOfOneof() {
+        var error =
                 assertThrows(
                         JsonException.class,
                         () ->
-                                read(
+                                parse(
                                         "{\"create_request\":{},\"cancel_request\":{}}",
                                         WatchRequest.newBuilder()));
         assertEquals(
                 "proto: (line 1:22): error parsing \"cancel_request\", oneof"
                         + " etcdserverpb.WatchRequest.request_union is already set",
-                refused.getMessage());
+                error.getMessage());
     }
 
     @Test
-    void stringsAreTextInBothDirections() throws JsonException {
+    void stringsRoundTripWithEscapes() throws JsonException {
         String name = "\"\\/\n\u0001<&>\u00e9\u20ac\ud83d\ude00";
         var member = Member.newBuilder().setName(name).build();
         assertEquals("{\"name\":\"\\\"\\\\/\\n\\u0001<&>\u00e9\u20ac\ud83d\ude00\"}", json(member));
-        assertEquals(member, read(json(member), Member.newBuilder()).build());
-        var escaped = read("{\"name\":\"\\u00e9\\ud83d\\ude00\\/\"}", Member.newBuilder());
+        assertEquals(member, parse(json(member), Member.newBuilder()).build());
+        var escaped = parse("{\"name\":\"\\u00e9\\ud83d\\ude00\\/\"}", Member.newBuilder());
         assertEquals("\u00e9\ud83d\ude00/", escaped.getName());
     }
 
     @Test
-    void base64ThatATooLWrappedIsRead() throws JsonException {
-        var read = read("{\"key\":\"Zm9v\\nYmFy\\r\\n\"}", RangeRequest.newBuilder());
-        assertEquals("foobar", read.getKey().toStringUtf8());
+    void acceptsLineWrappedBase64() throws JsonException {
+        var parsed = parse("{\"key\":\"Zm9v\\nYmFy\\r\\n\"}", RangeRequest.newBuilder());
+        assertEquals("foobar", parsed.getKey().toStringUtf8());
     }
 
     /** The wire has them packed, and as answers of a newer server may have them. */
     @Test
-    void listsOfEnumsAreWrittenByName() {
+    void writesRepeatedEnumsByName() {
         var watch =
                 WatchCreateRequest.newBuilder()
                         .addFilters(WatchCreateRequest.FilterType.NOPUT)
@@ -217,33 +222,33 @@ final class GatewayJsonTest {
     }
 
     @Test
-    void transactionsInTransactionsEndSomewhere() {
+    void rejectsDeeplyNestedTransactions() {
         int levels = 2_000;
         String deep =
                 "{\"success\":[{\"request_txn\":".repeat(levels) + "{}" + "}]}".repeat(levels);
-        var refused = assertThrows(JsonException.class, () -> read(deep, TxnRequest.newBuilder()));
-        assertEquals("proto: exceeded max recursion depth", refused.getMessage());
+        var error = assertThrows(JsonException.class, () -> parse(deep, TxnRequest.newBuilder()));
+        assertEquals("proto: exceeded max recursion depth", error.getMessage());
     }
 
     /** Replay with -Dseed=N. */
     @Test
     @Tag("GW-04")
-    void everyMessageOfTheApiComesBackFromTheGatewayShape() throws JsonException {
+    void everyApiMessageRoundTrips() throws JsonException {
         long seed = Long.getLong("seed", System.nanoTime());
         System.out.println("seed " + seed);
         Random random = new Random(seed);
         FileDescriptor rpc = RangeRequest.getDescriptor().getFile();
         for (Descriptor type : rpc.getMessageTypes()) {
             for (int i = 0; i < 30; i++) {
-                Message message = random(type, random, 4);
-                var read = DynamicMessage.newBuilder(type);
-                read(json(message), read);
-                assertEquals(message, read.build(), () -> "seed " + seed);
+                Message message = randomMessage(type, random, 4);
+                var parsed = DynamicMessage.newBuilder(type);
+                parse(json(message), parsed);
+                assertEquals(message, parsed.build(), () -> "seed " + seed);
             }
         }
     }
 
-    private static Message random(Descriptor type, Random random, int depth) {
+    private static Message randomMessage(Descriptor type, Random random, int depth) {
         var message = DynamicMessage.newBuilder(type);
         for (FieldDescriptor field : type.getFields()) {
             if (random.nextBoolean()
@@ -252,21 +257,21 @@ final class GatewayJsonTest {
             }
             if (field.isRepeated()) {
                 for (int i = random.nextInt(3); i > 0; i--) {
-                    message.addRepeatedField(field, value(field, random, depth));
+                    message.addRepeatedField(field, randomValue(field, random, depth));
                 }
             } else {
-                message.setField(field, value(field, random, depth));
+                message.setField(field, randomValue(field, random, depth));
             }
         }
         return message.build();
     }
 
-    private static Object value(FieldDescriptor field, Random random, int depth) {
+    private static Object randomValue(FieldDescriptor field, Random random, int depth) {
         return switch (field.getJavaType()) {
             case INT -> random.nextInt();
             case LONG -> random.nextLong();
             case BOOLEAN -> random.nextBoolean();
-            case STRING -> text(random);
+            case STRING -> randomString(random);
             case BYTE_STRING -> {
                 byte[] bytes = new byte[random.nextInt(20)];
                 random.nextBytes(bytes);
@@ -276,12 +281,12 @@ final class GatewayJsonTest {
                 EnumDescriptor type = field.getEnumType();
                 yield type.findValueByNumberCreatingIfUnknown(random.nextInt(6));
             }
-            case MESSAGE -> random(field.getMessageType(), random, depth - 1);
+            case MESSAGE -> randomMessage(field.getMessageType(), random, depth - 1);
             case FLOAT, DOUBLE -> throw new AssertionError(field);
         };
     }
 
-    private static String text(Random random) {
+    private static String randomString(Random random) {
         StringBuilder text = new StringBuilder();
         for (int i = random.nextInt(12); i > 0; i--) {
             int c = random.nextBoolean() ? random.nextInt(128) : random.nextInt(0x1_0000);

@@ -66,7 +66,7 @@ class WireContractTest {
     @Tag("WA-01")
     @Tag("WA-02")
     @Tag("MA-04")
-    void namesNumbersAndTypesAreThoseOfEtcd() throws IOException {
+    void namesNumbersAndTypesMatchEtcd() throws IOException {
         assertEquals(
                 expected(),
                 FILES.stream()
@@ -76,7 +76,7 @@ class WireContractTest {
 
     @Test
     @Tag("GS-01")
-    void servicesHaveTheNamesThatClientsCall() {
+    void serviceNamesMatchEtcd() {
         Set<String> names =
                 Stream.of(
                                 KVGrpc.getServiceDescriptor(),
@@ -107,7 +107,7 @@ class WireContractTest {
     /** The bytes that a Go client sends for {@code get --limit 5 a b}, field by field. */
     @Test
     @Tag("KV-01")
-    void aRangeRequestIsReadFromTheBytesOnTheWire() throws InvalidProtocolBufferException {
+    void parsesRangeRequestFromGoClient() throws InvalidProtocolBufferException {
         byte[] wire = {0x0a, 1, 'a', 0x12, 1, 'b', 0x18, 5, 0x28, 2, 0x30, 3};
         assertEquals(
                 RangeRequest.newBuilder()
@@ -138,8 +138,8 @@ class WireContractTest {
     }
 
     private static TreeMap<String, List<String>> merge(
-            TreeMap<String, List<String>> all, TreeMap<String, List<String>> more) {
-        all.putAll(more);
+            TreeMap<String, List<String>> all, TreeMap<String, List<String>> additional) {
+        all.putAll(additional);
         return all;
     }
 
@@ -149,7 +149,7 @@ class WireContractTest {
             sections.put("service " + service.getFullName(), methods(service));
         }
         file.getMessageTypes().forEach(message -> addMessage(message, sections));
-        file.getEnumTypes().forEach(choice -> addEnum(choice, sections));
+        file.getEnumTypes().forEach(enumType -> addEnum(enumType, sections));
         return sections;
     }
 
@@ -161,13 +161,13 @@ class WireContractTest {
                         .map(WireContractTest::field)
                         .toList());
         message.getNestedTypes().forEach(nested -> addMessage(nested, sections));
-        message.getEnumTypes().forEach(choice -> addEnum(choice, sections));
+        message.getEnumTypes().forEach(enumType -> addEnum(enumType, sections));
     }
 
-    private static void addEnum(EnumDescriptor choice, TreeMap<String, List<String>> sections) {
+    private static void addEnum(EnumDescriptor enumType, TreeMap<String, List<String>> sections) {
         sections.put(
-                "enum " + choice.getFullName(),
-                choice.getValues().stream()
+                "enum " + enumType.getFullName(),
+                enumType.getValues().stream()
                         .sorted(Comparator.comparingInt(EnumValueDescriptor::getNumber))
                         .map(value -> value.getNumber() + " " + value.getName())
                         .toList());

@@ -1,5 +1,7 @@
 package io.quorate.backend.file;
 
+import io.quorate.backend.file.lsm.FileStateStore;
+import io.quorate.backend.file.wal.FileRaftLog;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageEnv;
@@ -9,11 +11,11 @@ import java.util.Set;
 
 /** The default backend: both halves in checksummed files. */
 public final class FileStorageProvider implements StorageProvider {
-    static final String NAME = "file";
+    public static final String NAME = "file";
 
-    private static final int KEY_BYTES_MAX = 1 << 20;
-    private static final int VALUE_BYTES_MAX = 512 << 20;
-    private static final long BATCH_BYTES_MAX = 1L << 30;
+    private static final int MAX_KEY_BYTES = 1 << 20;
+    private static final int MAX_VALUE_BYTES = 512 << 20;
+    private static final long MAX_BATCH_BYTES = 1L << 30;
 
     @Override
     public String name() {
@@ -42,7 +44,7 @@ public final class FileStorageProvider implements StorageProvider {
 
     @Override
     public Capabilities capabilities() {
-        return new Capabilities(KEY_BYTES_MAX, VALUE_BYTES_MAX, BATCH_BYTES_MAX, true, false);
+        return new Capabilities(MAX_KEY_BYTES, MAX_VALUE_BYTES, MAX_BATCH_BYTES, true, false);
     }
 
     @Override

@@ -1,12 +1,12 @@
 package io.quorate.backend.file;
 
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.FileIo;
-import io.quorate.spi.storage.Install;
 import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
@@ -69,15 +69,15 @@ public final class NaiveStorageProvider implements StorageProvider {
     private static final class NaiveStore implements StateStore {
         private final FileIo.Channel file;
         private TreeMap<byte[], byte[]> map = new TreeMap<>(Arrays::compareUnsigned);
-        private Applied applied = Applied.NONE;
-        private Applied durable = Applied.NONE;
+        private LogPosition applied = LogPosition.NONE;
+        private LogPosition durable = LogPosition.NONE;
 
         NaiveStore(StorageEnv env) throws IOException {
             var path = env.directory().resolve("state");
-            boolean there = env.io().exists(path);
-            file = env.io().open(path, there ? FileIo.Mode.READ_WRITE : FileIo.Mode.CREATE_NEW);
-            if (there) read();
-            env.io().forceDirectory(env.directory());
+            boolean exists = env.io().exists(path);
+            file = env.io().open(path, exists ? FileIo.Mode.READ_WRITE : FileIo.Mode.CREATE_NEW);
+            if (exists) read();
+            env.io().syncDirectory(env.directory());
         }
 
         private void read() throws IOException {
@@ -85,7 +85,7 @@ public final class NaiveStorageProvider implements StorageProvider {
             while (bytes.hasRemaining() && file.read(bytes, bytes.position()) > 0) continue;
             bytes.flip();
             if (bytes.remaining() < 20) return;
-            applied = new Applied(bytes.getLong(), bytes.getLong());
+            applied = new LogPosition(bytes.getLong(), bytes.getLong());
             durable = applied;
             for (int count = bytes.getInt(); count > 0 && bytes.remaining() >= 8; count--) {
                 byte[] key = bytes(bytes);
@@ -100,7 +100,7 @@ public final class NaiveStorageProvider implements StorageProvider {
             return bytes;
         }
 
-        private void write(boolean force) {
+        private void write(boolean sync) {
             int size = 20;
             for (Map.Entry<byte[], byte[]> e : map.entrySet()) {
                 size += 8 + e.getKey().length + e.getValue().length;
@@ -111,44 +111,45 @@ public final class NaiveStorageProvider implements StorageProvider {
                     bytes.putInt(key.length).put(key).putInt(value.length).put(value));
             try {
                 file.write(bytes.flip(), 0);
-                if (force) file.force(false);
-                if (force) durable = applied;
+                if (sync) file.sync(false);
+                if (sync) durable = applied;
             } catch (IOException e) {
                 throw StorageException.of("cannot write", e);
             }
         }
 
         private static byte[] key(Keyspace keyspace, byte[] key) {
-            byte[] all = new byte[key.length + 1];
-            all[0] = (byte) keyspace.id();
-            System.arraycopy(key, 0, all, 1, key.length);
-            return all;
+            byte[] result = new byte[key.length + 1];
+            result[0] = (byte) keyspace.id();
+            System.arraycopy(key, 0, result, 1, key.length);
+            return result;
         }
 
         @Override
-        public Applied applied() {
+        public LogPosition applied() {
             return applied;
         }
 
         @Override
-        public Applied durableApplied() {
+        public LogPosition durableApplied() {
             return durable;
         }
 
         @Override
-        public CompletableFuture<Void> commit(WriteBatch batch, Applied at, Durability force) {
+        public CompletableFuture<Void> commit(
+                WriteBatch batch, LogPosition position, Durability durability) {
             map = new TreeMap<>(map);
             for (WriteBatch.Op op : batch.ops()) {
                 switch (op) {
-                    case WriteBatch.Put(var space, var key, var value) ->
-                            map.put(key(space, key), value);
-                    case WriteBatch.Delete(var space, var key) -> map.remove(key(space, key));
-                    case WriteBatch.Clear(var space) ->
-                            map.keySet().removeIf(key -> key[0] == (byte) space.id());
+                    case WriteBatch.Put(var keyspace, var key, var value) ->
+                            map.put(key(keyspace, key), value);
+                    case WriteBatch.Delete(var keyspace, var key) -> map.remove(key(keyspace, key));
+                    case WriteBatch.Clear(var keyspace) ->
+                            map.keySet().removeIf(key -> key[0] == (byte) keyspace.id());
                 }
             }
-            applied = at;
-            write(force == Durability.FORCE);
+            applied = position;
+            write(durability == Durability.SYNC);
             return CompletableFuture.completedFuture(null);
         }
 
@@ -158,18 +159,18 @@ public final class NaiveStorageProvider implements StorageProvider {
         }
 
         @Override
-        public Install beginInstall(Applied at) {
-            TreeMap<byte[], byte[]> fed = new TreeMap<>(Arrays::compareUnsigned);
-            return new Install() {
+        public SnapshotInstaller beginInstall(LogPosition position) {
+            TreeMap<byte[], byte[]> received = new TreeMap<>(Arrays::compareUnsigned);
+            return new SnapshotInstaller() {
                 @Override
                 public void put(Keyspace keyspace, byte[] key, byte[] value) {
-                    fed.put(key(keyspace, key), value);
+                    received.put(key(keyspace, key), value);
                 }
 
                 @Override
                 public void commit() {
-                    map = fed;
-                    applied = at;
+                    map = received;
+                    applied = position;
                     write(true);
                 }
 
@@ -204,7 +205,7 @@ public final class NaiveStorageProvider implements StorageProvider {
         }
     }
 
-    private record View(TreeMap<byte[], byte[]> map, Applied applied) implements ReadView {
+    private record View(TreeMap<byte[], byte[]> map, LogPosition applied) implements ReadView {
         @Override
         public byte[] get(Keyspace keyspace, byte[] key) {
             return map.get(NaiveStore.key(keyspace, key));
@@ -222,25 +223,25 @@ public final class NaiveStorageProvider implements StorageProvider {
                             : Arrays.compareUnsigned(low, high) > 0
                                     ? new TreeMap<byte[], byte[]>()
                                     : map.subMap(low, true, high, false);
-            Iterator<Map.Entry<byte[], byte[]>> all =
+            Iterator<Map.Entry<byte[], byte[]>> iterator =
                     (descending ? range.descendingMap() : range).entrySet().iterator();
             return new Cursor() {
-                private Map.Entry<byte[], byte[]> at;
+                private Map.Entry<byte[], byte[]> current;
 
                 @Override
                 public boolean next() {
-                    at = all.hasNext() ? all.next() : null;
-                    return at != null;
+                    current = iterator.hasNext() ? iterator.next() : null;
+                    return current != null;
                 }
 
                 @Override
                 public byte[] key() {
-                    return Arrays.copyOfRange(at.getKey(), 1, at.getKey().length);
+                    return Arrays.copyOfRange(current.getKey(), 1, current.getKey().length);
                 }
 
                 @Override
                 public byte[] value() {
-                    return at.getValue();
+                    return current.getValue();
                 }
 
                 @Override

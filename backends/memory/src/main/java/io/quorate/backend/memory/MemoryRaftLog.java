@@ -1,8 +1,8 @@
 package io.quorate.backend.memory;
 
 import io.quorate.spi.storage.HardState;
-import io.quorate.spi.storage.Identity;
 import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
 
@@ -16,7 +16,7 @@ final class MemoryRaftLog implements RaftLog {
 
     // All fields are guarded by this.
     private final ArrayList<LogEntry> entries = new ArrayList<>();
-    private Identity identity;
+    private LogIdentity identity;
     private HardState hardState = HardState.EMPTY;
     private long baseIndex;
     private long baseTerm;
@@ -24,18 +24,18 @@ final class MemoryRaftLog implements RaftLog {
     private boolean closed;
 
     @Override
-    public synchronized Identity identity() {
+    public synchronized LogIdentity identity() {
         requireOpen();
         return identity;
     }
 
     @Override
-    public synchronized void initialize(Identity given) {
+    public synchronized void initialize(LogIdentity newIdentity) {
         requireOpen();
-        if (identity != null && !identity.equals(given)) {
+        if (identity != null && !identity.equals(newIdentity)) {
             throw new IllegalArgumentException("the log belongs to " + identity);
         }
-        identity = given;
+        identity = newIdentity;
     }
 
     @Override
@@ -71,7 +71,7 @@ final class MemoryRaftLog implements RaftLog {
     public synchronized long term(long index) {
         requireOpen();
         if (index == baseIndex) return baseTerm;
-        requireHeld(index);
+        requireInRange(index);
         return entry(index).term();
     }
 
@@ -81,7 +81,7 @@ final class MemoryRaftLog implements RaftLog {
         requireOpen();
         if (!added.isEmpty()) {
             requireContiguous(added);
-            dropFrom(added.getFirst().index());
+            truncateSuffix(added.getFirst().index());
             for (LogEntry entry : added) {
                 entries.add(entry);
                 bytes += entry.data().length;
@@ -95,14 +95,14 @@ final class MemoryRaftLog implements RaftLog {
     public synchronized List<LogEntry> read(long from, long toExclusive, long maxBytes) {
         requireOpen();
         if (from >= toExclusive) return List.of();
-        requireHeld(from);
-        requireHeld(toExclusive - 1);
+        requireInRange(from);
+        requireInRange(toExclusive - 1);
         List<LogEntry> result = new ArrayList<>();
-        long taken = 0;
+        long totalBytes = 0;
         for (long index = from; index < toExclusive; index++) {
             LogEntry entry = entry(index);
-            taken += entry.data().length;
-            if (taken > maxBytes && !result.isEmpty()) break;
+            totalBytes += entry.data().length;
+            if (totalBytes > maxBytes && !result.isEmpty()) break;
             result.add(entry);
         }
         return result;
@@ -112,7 +112,7 @@ final class MemoryRaftLog implements RaftLog {
     public synchronized void compact(long index) {
         requireOpen();
         if (index <= baseIndex) return;
-        requireHeld(index);
+        requireInRange(index);
         long term = entry(index).term();
         List<LogEntry> dropped = entries.subList(0, (int) (index - baseIndex));
         for (LogEntry entry : dropped) bytes -= entry.data().length;
@@ -148,7 +148,7 @@ final class MemoryRaftLog implements RaftLog {
         return entries.get((int) (index - baseIndex - 1));
     }
 
-    private void dropFrom(long index) {
+    private void truncateSuffix(long index) {
         int kept = (int) (index - baseIndex - 1);
         List<LogEntry> dropped = entries.subList(kept, entries.size());
         for (LogEntry entry : dropped) bytes -= entry.data().length;
@@ -173,7 +173,7 @@ final class MemoryRaftLog implements RaftLog {
         }
     }
 
-    private void requireHeld(long index) {
+    private void requireInRange(long index) {
         if (index <= baseIndex || index > baseIndex + entries.size()) {
             throw new IllegalArgumentException(
                     "entry "
@@ -187,6 +187,6 @@ final class MemoryRaftLog implements RaftLog {
     }
 
     private void requireOpen() {
-        if (closed) throw new StorageException.Closed("raft log memory");
+        if (closed) throw new StorageException.ClosedException("raft log memory");
     }
 }

@@ -1,11 +1,11 @@
 package io.quorate.backend.memory;
 
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.ByteTree;
 import io.quorate.spi.storage.Cursor;
-import io.quorate.spi.storage.Install;
 import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
@@ -21,45 +21,46 @@ final class MemoryStateStore implements StateStore {
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
     private final Object commitLock = new Object();
-    private volatile Root root = new Root(Applied.NONE, Spaces.EMPTY);
+    private volatile Root root = new Root(LogPosition.NONE, KeyspaceTrees.EMPTY);
     private volatile boolean closed;
-    private final AtomicReference<MemoryInstall> install = new AtomicReference<>();
+    private final AtomicReference<MemorySnapshotInstaller> installer = new AtomicReference<>();
 
-    private record Root(Applied applied, Spaces spaces) {}
+    private record Root(LogPosition applied, KeyspaceTrees keyspaces) {}
 
     @Override
-    public Applied applied() {
-        return open().applied;
+    public LogPosition applied() {
+        return currentRoot().applied;
     }
 
     @Override
-    public Applied durableApplied() {
-        return open().applied;
+    public LogPosition durableApplied() {
+        return currentRoot().applied;
     }
 
     @Override
-    public CompletableFuture<Void> commit(WriteBatch batch, Applied at, Durability durability) {
+    public CompletableFuture<Void> commit(
+            WriteBatch batch, LogPosition position, Durability durability) {
         synchronized (commitLock) {
-            Root old = open();
-            if (at.index() < old.applied.index()) {
+            Root old = currentRoot();
+            if (position.index() < old.applied.index()) {
                 throw new IllegalArgumentException(
-                        "commit at index " + at.index() + " after " + old.applied.index());
+                        "commit at index " + position.index() + " after " + old.applied.index());
             }
-            root = new Root(at, old.spaces.with(batch));
+            root = new Root(position, old.keyspaces.with(batch));
         }
         return DONE;
     }
 
     @Override
     public ReadView view() {
-        return new View(open());
+        return new View(currentRoot());
     }
 
     @Override
-    public Install beginInstall(Applied at) {
-        open();
-        MemoryInstall started = new MemoryInstall(at);
-        if (!install.compareAndSet(null, started)) {
+    public SnapshotInstaller beginInstall(LogPosition position) {
+        currentRoot();
+        MemorySnapshotInstaller started = new MemorySnapshotInstaller(position);
+        if (!installer.compareAndSet(null, started)) {
             throw new IllegalStateException("another install is open; close it first");
         }
         return started;
@@ -68,44 +69,44 @@ final class MemoryStateStore implements StateStore {
     /** What the keys and values take in the heap: there is no disk. */
     @Override
     public long sizeOnDisk() {
-        return open().spaces.bytes;
+        return currentRoot().keyspaces.bytes;
     }
 
     @Override
     public long sizeInUse() {
-        return open().spaces.bytes;
+        return currentRoot().keyspaces.bytes;
     }
 
     @Override
     public void defragment() {
-        open();
+        currentRoot();
     }
 
     @Override
     public void verify() {
-        open();
+        currentRoot();
     }
 
     @Override
     public void close() {
         synchronized (commitLock) {
             closed = true;
-            root = new Root(Applied.NONE, Spaces.EMPTY);
+            root = new Root(LogPosition.NONE, KeyspaceTrees.EMPTY);
         }
     }
 
-    private Root open() {
+    private Root currentRoot() {
         Root current = root;
-        if (closed) throw new StorageException.Closed("state store memory");
+        if (closed) throw new StorageException.ClosedException("state store memory");
         return current;
     }
 
     /** The keyspaces by id. */
-    private record Spaces(ByteTree<byte[]>[] trees, long bytes) {
-        private static final Spaces EMPTY = new Spaces(array(0), 0);
+    private record KeyspaceTrees(ByteTree<byte[]>[] trees, long bytes) {
+        private static final KeyspaceTrees EMPTY = new KeyspaceTrees(emptyTrees(0), 0);
 
         @SuppressWarnings({"unchecked", "rawtypes"})
-        private static ByteTree<byte[]>[] array(int length) {
+        private static ByteTree<byte[]>[] emptyTrees(int length) {
             ByteTree<byte[]>[] trees = new ByteTree[length];
             Arrays.fill(trees, ByteTree.<byte[]>empty());
             return trees;
@@ -115,8 +116,8 @@ final class MemoryStateStore implements StateStore {
             return keyspace.id() < trees.length ? trees[keyspace.id()] : ByteTree.empty();
         }
 
-        Spaces with(WriteBatch batch) {
-            SpacesEditor editor = new SpacesEditor(this);
+        KeyspaceTrees with(WriteBatch batch) {
+            KeyspaceTreesEditor editor = new KeyspaceTreesEditor(this);
             for (WriteBatch.Op op : batch.ops()) {
                 switch (op) {
                     case WriteBatch.Put(var keyspace, var key, var value) ->
@@ -125,11 +126,11 @@ final class MemoryStateStore implements StateStore {
                     case WriteBatch.Clear(var keyspace) -> editor.clear(keyspace);
                 }
             }
-            return editor.done();
+            return editor.build();
         }
     }
 
-    private static final class SpacesEditor {
+    private static final class KeyspaceTreesEditor {
         /** Object headers and tree slots of one key and value, about. */
         private static final int ENTRY_OVERHEAD_BYTES = 48;
 
@@ -138,7 +139,7 @@ final class MemoryStateStore implements StateStore {
         private long bytes;
 
         @SuppressWarnings({"unchecked", "rawtypes"})
-        SpacesEditor(Spaces from) {
+        KeyspaceTreesEditor(KeyspaceTrees from) {
             trees = from.trees;
             bytes = from.bytes;
             editors = new ByteTree.Editor[trees.length];
@@ -156,20 +157,21 @@ final class MemoryStateStore implements StateStore {
         }
 
         void clear(Keyspace keyspace) {
-            ByteTree.Walk<byte[]> all = editor(keyspace).tree().walk(null, null, false);
-            while (all.next()) {
-                bytes -= all.key().length + all.value().length + ENTRY_OVERHEAD_BYTES;
+            ByteTree.RangeIterator<byte[]> iterator =
+                    editor(keyspace).build().iterator(null, null, false);
+            while (iterator.next()) {
+                bytes -= iterator.key().length + iterator.value().length + ENTRY_OVERHEAD_BYTES;
             }
             editors[keyspace.id()] = ByteTree.<byte[]>empty().edit();
         }
 
-        Spaces done() {
+        KeyspaceTrees build() {
             ByteTree<byte[]>[] result = Arrays.copyOf(trees, editors.length);
             for (int i = 0; i < editors.length; i++) {
-                if (editors[i] != null) result[i] = editors[i].tree();
+                if (editors[i] != null) result[i] = editors[i].build();
                 else if (result[i] == null) result[i] = ByteTree.empty();
             }
-            return new Spaces(result, bytes);
+            return new KeyspaceTrees(result, bytes);
         }
 
         private ByteTree.Editor<byte[]> editor(Keyspace keyspace) {
@@ -184,63 +186,63 @@ final class MemoryStateStore implements StateStore {
     }
 
     private static final class View implements ReadView {
-        private final Applied applied;
-        private volatile Spaces spaces; // null once closed
+        private final LogPosition applied;
+        private volatile KeyspaceTrees keyspaces; // null once closed
 
         View(Root root) {
             applied = root.applied;
-            spaces = root.spaces;
+            keyspaces = root.keyspaces;
         }
 
         @Override
-        public Applied applied() {
+        public LogPosition applied() {
             return applied;
         }
 
         @Override
         public byte[] get(Keyspace keyspace, byte[] key) {
-            return open().tree(keyspace).get(key);
+            return currentTrees().tree(keyspace).get(key);
         }
 
         @Override
         public Cursor cursor(
                 Keyspace keyspace, byte[] from, byte[] toExclusive, boolean descending) {
-            ByteTree<byte[]> tree = open().tree(keyspace);
-            return new TreeCursor(tree.walk(from, toExclusive, descending));
+            ByteTree<byte[]> tree = currentTrees().tree(keyspace);
+            return new TreeCursor(tree.iterator(from, toExclusive, descending));
         }
 
         @Override
         public void close() {
-            spaces = null;
+            keyspaces = null;
         }
 
-        private Spaces open() {
-            Spaces current = spaces;
-            if (current == null) throw new StorageException.Closed("read view");
+        private KeyspaceTrees currentTrees() {
+            KeyspaceTrees current = keyspaces;
+            if (current == null) throw new StorageException.ClosedException("read view");
             return current;
         }
 
         private final class TreeCursor implements Cursor {
-            private final ByteTree.Walk<byte[]> walk;
+            private final ByteTree.RangeIterator<byte[]> iterator;
 
-            TreeCursor(ByteTree.Walk<byte[]> walk) {
-                this.walk = walk;
+            TreeCursor(ByteTree.RangeIterator<byte[]> iterator) {
+                this.iterator = iterator;
             }
 
             @Override
             public boolean next() {
-                open();
-                return walk.next();
+                currentTrees();
+                return iterator.next();
             }
 
             @Override
             public byte[] key() {
-                return walk.key();
+                return iterator.key();
             }
 
             @Override
             public byte[] value() {
-                return walk.value();
+                return iterator.value();
             }
 
             @Override
@@ -250,14 +252,14 @@ final class MemoryStateStore implements StateStore {
         }
     }
 
-    private final class MemoryInstall implements Install {
-        private final Applied at;
-        private final SpacesEditor editor = new SpacesEditor(Spaces.EMPTY);
+    private final class MemorySnapshotInstaller implements SnapshotInstaller {
+        private final LogPosition position;
+        private final KeyspaceTreesEditor editor = new KeyspaceTreesEditor(KeyspaceTrees.EMPTY);
         private int lastId = -1;
         private byte[] lastKey;
 
-        MemoryInstall(Applied at) {
-            this.at = at;
+        MemorySnapshotInstaller(LogPosition position) {
+            this.position = position;
         }
 
         @Override
@@ -271,19 +273,19 @@ final class MemoryStateStore implements StateStore {
         public void commit() {
             requireOpen();
             synchronized (commitLock) {
-                MemoryStateStore.this.open();
-                root = new Root(at, editor.done());
+                MemoryStateStore.this.currentRoot();
+                root = new Root(position, editor.build());
             }
             close();
         }
 
         @Override
         public void close() {
-            install.compareAndSet(this, null);
+            installer.compareAndSet(this, null);
         }
 
         private void requireOpen() {
-            if (install.get() != this) throw new StorageException.Closed("install");
+            if (installer.get() != this) throw new StorageException.ClosedException("install");
         }
 
         private void requireAscending(int id, byte[] key) {

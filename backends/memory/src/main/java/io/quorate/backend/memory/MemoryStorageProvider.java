@@ -44,14 +44,14 @@ public final class MemoryStorageProvider implements StorageProvider {
     /** Always a new, empty log: nothing in the directory is read or written. */
     @Override
     public RaftLog openLog(StorageEnv env) {
-        env.settings().refuseUnknown();
+        env.settings().rejectUnknown();
         return new MemoryRaftLog();
     }
 
     /** Always a new, empty state: nothing in the directory is read or written. */
     @Override
     public StateStore openState(StorageEnv env) {
-        env.settings().refuseUnknown();
+        env.settings().rejectUnknown();
         return new MemoryStateStore();
     }
 }

@@ -1,9 +1,9 @@
 package io.quorate.backend.xodus;
 
-import static io.quorate.backend.xodus.Database.iterable;
+import static io.quorate.backend.xodus.XodusDatabase.iterable;
 
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.WriteBatch;
 
 import jetbrains.exodus.ByteIterable;
@@ -15,18 +15,18 @@ import java.util.List;
 
 /** Changes the data of a state inside one transaction and counts what is live. */
 final class StateWriter {
-    private static final int CLEAR_STEP = 1000;
+    private static final int CLEAR_BATCH_SIZE = 1000;
 
-    private final Database database;
+    private final XodusDatabase database;
     private final Transaction transaction;
     private long liveBytes;
-    private long nextName;
+    private long nextBlobId;
 
-    StateWriter(Database database, Transaction transaction, StateMeta before) {
+    StateWriter(XodusDatabase database, Transaction transaction, StateMetadata before) {
         this.database = database;
         this.transaction = transaction;
         liveBytes = before.liveBytes();
-        nextName = before.nextName();
+        nextBlobId = before.nextBlobId();
     }
 
     /** The state's key as Xodus has it: the keyspaces share one store. */
@@ -49,24 +49,24 @@ final class StateWriter {
     }
 
     void put(ByteIterable key, byte[] value) {
-        forget(key, database.data().get(transaction, key));
-        LongValues values = database.values();
-        long name = values.isLong(value) ? nextName++ : 0;
-        database.data().put(transaction, key, values.encode(transaction, value, name));
+        releaseOldValue(key, database.data().get(transaction, key));
+        ChunkedValues values = database.values();
+        long blobId = values.isChunked(value) ? nextBlobId++ : 0;
+        database.data().put(transaction, key, values.encode(transaction, value, blobId));
         liveBytes += key.getLength() - 1 + value.length;
     }
 
     private void delete(ByteIterable key) {
         ByteIterable old = database.data().get(transaction, key);
         if (old == null) return;
-        forget(key, old);
+        releaseOldValue(key, old);
         database.data().delete(transaction, key);
     }
 
-    private void forget(ByteIterable key, ByteIterable old) {
+    private void releaseOldValue(ByteIterable key, ByteIterable old) {
         if (old == null) return;
         liveBytes -= key.getLength() - 1 + database.values().length(old);
-        database.values().forget(transaction, old);
+        database.values().deleteChunks(transaction, old);
     }
 
     private void clear(Keyspace keyspace) {
@@ -74,15 +74,15 @@ final class StateWriter {
         do {
             keys = firstKeys(keyspace);
             keys.forEach(this::delete);
-        } while (keys.size() == CLEAR_STEP);
+        } while (keys.size() == CLEAR_BATCH_SIZE);
     }
 
     private List<ByteIterable> firstKeys(Keyspace keyspace) {
         List<ByteIterable> keys = new ArrayList<>();
         try (Cursor cursor = database.data().openCursor(transaction)) {
             boolean found = cursor.getSearchKeyRange(key(keyspace, new byte[0])) != null;
-            while (found && keys.size() < CLEAR_STEP) {
-                byte[] key = Database.bytes(cursor.getKey());
+            while (found && keys.size() < CLEAR_BATCH_SIZE) {
+                byte[] key = XodusDatabase.bytes(cursor.getKey());
                 if (key[0] != (byte) keyspace.id()) break;
                 keys.add(iterable(key));
                 found = cursor.getNext();
@@ -92,8 +92,8 @@ final class StateWriter {
     }
 
     /** Writes the position and the counts, the last step of a transaction. */
-    StateMeta finish(Applied at) {
-        StateMeta after = new StateMeta(at, liveBytes, nextName);
+    StateMetadata finish(LogPosition position) {
+        StateMetadata after = new StateMetadata(position, liveBytes, nextBlobId);
         after.write(database, transaction);
         return after;
     }

@@ -12,7 +12,7 @@ record TermRuns(long[] starts, long[] terms) {
     static final TermRuns EMPTY = new TermRuns(new long[0], new long[0]);
 
     /** Term of an entry, which is in one of the runs. */
-    long at(long index) {
+    long termAt(long index) {
         int found = Arrays.binarySearch(starts, index);
         return terms[found >= 0 ? found : -found - 2];
     }
@@ -34,7 +34,7 @@ record TermRuns(long[] starts, long[] terms) {
     }
 
     /** Without the runs that end before {@code index}. */
-    TermRuns from(long index) {
+    TermRuns truncatePrefix(long index) {
         int found = Arrays.binarySearch(starts, index);
         int first = found >= 0 ? found : Math.max(0, -found - 2);
         if (first == 0) return this;

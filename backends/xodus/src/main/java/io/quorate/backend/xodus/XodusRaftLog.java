@@ -2,9 +2,9 @@ package io.quorate.backend.xodus;
 
 import io.quorate.spi.storage.DirectoryLock;
 import io.quorate.spi.storage.HardState;
-import io.quorate.spi.storage.Identity;
 import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
@@ -31,28 +31,28 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
  */
 final class XodusRaftLog implements RaftLog {
     /** Payload that goes into one transaction, which lives in the heap. */
-    private static final long GROUP_BYTES = 32L << 20;
+    private static final long MAX_GROUP_BYTES = 32L << 20;
 
     /** Compacted rows that one transaction removes, some milliseconds in which appends wait. */
-    private static final long REMOVED_AT_ONCE = 256;
+    private static final long DELETE_BATCH_SIZE = 256;
 
     private final StorageEnv env;
     private final XodusSettings settings;
     private final AutoCloseable directoryLock;
-    private final Failure failure;
+    private final FailureLatch failure;
     private final IoThread writer = new IoThread("quorate-log-write");
 
     /** Held for reading to read the environment, for writing to open it again. */
     private final ReentrantReadWriteLock environmentLock = new ReentrantReadWriteLock();
 
-    private volatile Database database;
+    private volatile XodusDatabase database;
 
     // Guarded by lock, which is never held over I/O.
     private final Object lock = new Object();
-    private final ArrayDeque<Unit> queue = new ArrayDeque<>();
+    private final ArrayDeque<Batch> queue = new ArrayDeque<>();
     private final TreeMap<Long, LogEntry> pending = new TreeMap<>(); // not in Xodus yet
-    private LogImage image; // with everything that was appended
-    private LogImage durable; // with what is acknowledged, and as compacted as the image
+    private LogMetadata metadata; // with everything that was appended
+    private LogMetadata durable; // with what is acknowledged, and as compacted as the image
     private long durableIndex;
     private boolean scheduled;
     private boolean closed;
@@ -62,11 +62,11 @@ final class XodusRaftLog implements RaftLog {
     private long storedLast;
 
     /** Something to be written as a whole. {@code after} is the image with it. */
-    private record Unit(Change change, LogImage after, CompletableFuture<Void> future) {}
+    private record Batch(Change change, LogMetadata after, CompletableFuture<Void> future) {}
 
     private sealed interface Change {}
 
-    private record Append(List<LogEntry> entries, HardState stateOrNull) implements Change {}
+    private record Append(List<LogEntry> countEntries, HardState state) implements Change {}
 
     private record Reset() implements Change {}
 
@@ -76,20 +76,20 @@ final class XodusRaftLog implements RaftLog {
             StorageEnv env,
             XodusSettings settings,
             AutoCloseable directoryLock,
-            Failure failure,
-            Database database) {
+            FailureLatch failure,
+            XodusDatabase database) {
         this.env = env;
         this.settings = settings;
         this.directoryLock = directoryLock;
         this.failure = failure;
         this.database = database;
-        loadImage();
+        loadMetadata();
     }
 
     /** Opens and recovers, or creates, the log of a directory. */
     static XodusRaftLog open(StorageEnv env) {
         XodusSettings settings = XodusSettings.ofLog(env.settings());
-        AutoCloseable directoryLock = DirectoryLock.take(env);
+        AutoCloseable directoryLock = DirectoryLock.acquire(env);
         boolean opened = false;
         IoThread opener = new IoThread("quorate-log-open");
         try {
@@ -97,76 +97,76 @@ final class XodusRaftLog implements RaftLog {
             opened = true;
             return log;
         } finally {
-            opener.finish();
+            opener.shutdown();
             if (!opened) DirectoryLock.release(directoryLock);
         }
     }
 
     private static XodusRaftLog openLocked(
             StorageEnv env, XodusSettings settings, AutoCloseable directoryLock) {
-        Failure failure = new Failure(env);
+        FailureLatch failure = new FailureLatch(env);
         try {
-            Database database =
-                    Generations.openCurrent(env, StorageProvider.Part.LOG, settings, failure);
+            XodusDatabase database =
+                    CurrentGeneration.openCurrent(env, StorageProvider.Part.LOG, settings, failure);
             return new XodusRaftLog(env, settings, directoryLock, failure, database);
         } catch (IOException e) {
             throw StorageException.of("cannot open the log in " + env.directory(), e);
         }
     }
 
-    private void loadImage() {
-        Database opened = database;
+    private void loadMetadata() {
+        XodusDatabase opened = database;
         Transaction transaction = opened.snapshot();
         try {
-            durable = Database.translated(() -> LogRows.load(opened, transaction));
+            durable = XodusDatabase.callXodus(() -> LogRecords.load(opened, transaction));
         } finally {
             transaction.abort();
         }
-        image = durable;
-        durableIndex = durable.last();
-        storedFirst = durable.base() + 1;
-        storedLast = durable.last();
+        metadata = durable;
+        durableIndex = durable.lastIndex();
+        storedFirst = durable.baseIndex() + 1;
+        storedLast = durable.lastIndex();
     }
 
     /** Called under lock. */
-    private LogImage usable() {
-        if (closed) throw new StorageException.Closed("raft log xodus");
-        failure.check();
-        return image;
+    private LogMetadata currentMetadata() {
+        if (closed) throw new StorageException.ClosedException("raft log xodus");
+        failure.throwIfFailed();
+        return metadata;
     }
 
     @Override
-    public Identity identity() {
+    public LogIdentity identity() {
         synchronized (lock) {
-            return usable().identity();
+            return currentMetadata().identity();
         }
     }
 
     @Override
     public long baseIndex() {
         synchronized (lock) {
-            return usable().base();
+            return currentMetadata().baseIndex();
         }
     }
 
     @Override
     public long baseTerm() {
         synchronized (lock) {
-            return usable().baseTerm();
+            return currentMetadata().baseTerm();
         }
     }
 
     @Override
     public long lastIndex() {
         synchronized (lock) {
-            return usable().last();
+            return currentMetadata().lastIndex();
         }
     }
 
     @Override
     public long durableIndex() {
         synchronized (lock) {
-            usable();
+            currentMetadata();
             return durableIndex;
         }
     }
@@ -174,69 +174,67 @@ final class XodusRaftLog implements RaftLog {
     @Override
     public HardState hardState() {
         synchronized (lock) {
-            return usable().hardState();
+            return currentMetadata().hardState();
         }
     }
 
     @Override
     public long term(long index) {
         synchronized (lock) {
-            LogImage now = usable();
-            if (index != now.base()) requireHeld(now, index);
-            return now.term(index);
+            LogMetadata current = currentMetadata();
+            if (index != current.baseIndex()) requireInRange(current, index);
+            return current.term(index);
         }
     }
 
-    private static void requireHeld(LogImage image, long index) {
-        if (index > image.base() && index <= image.last()) return;
+    private static void requireInRange(LogMetadata metadata, long index) {
+        if (index > metadata.baseIndex() && index <= metadata.lastIndex()) return;
         throw new IllegalArgumentException(
                 "entry "
                         + index
                         + " is not held; the log holds ("
-                        + image.base()
+                        + metadata.baseIndex()
                         + ", "
-                        + image.last()
+                        + metadata.lastIndex()
                         + "]");
     }
 
     @Override
-    public void initialize(Identity given) {
+    public void initialize(LogIdentity newIdentity) {
         CompletableFuture<Void> done;
         synchronized (lock) {
-            LogImage now = usable();
-            if (now.identity() != null && !now.identity().equals(given)) {
-                throw new IllegalArgumentException("the log belongs to " + now.identity());
+            LogMetadata current = currentMetadata();
+            if (current.identity() != null && !current.identity().equals(newIdentity)) {
+                throw new IllegalArgumentException("the log belongs to " + current.identity());
             }
-            done = enqueue(new Initialize(), now.initialize(given));
+            done = enqueue(new Initialize(), current.initialize(newIdentity));
         }
         IoThread.await(done);
     }
 
     @Override
-    public CompletableFuture<Void> append(List<LogEntry> entries, HardState stateOrNull) {
+    public CompletableFuture<Void> append(List<LogEntry> entries, HardState state) {
         synchronized (lock) {
-            LogImage now = usable();
+            LogMetadata current = currentMetadata();
             if (!entries.isEmpty()) {
-                requireContiguous(now, entries);
+                requireContiguous(current, entries);
                 long first = entries.getFirst().index();
                 pending.tailMap(first, true).clear();
                 for (LogEntry entry : entries) pending.put(entry.index(), entry);
                 durableIndex = Math.min(durableIndex, first - 1);
             }
-            return enqueue(
-                    new Append(List.copyOf(entries), stateOrNull),
-                    now.append(entries, stateOrNull));
+            return enqueue(new Append(List.copyOf(entries), state), current.append(entries, state));
         }
     }
 
-    private static void requireContiguous(LogImage image, List<LogEntry> entries) {
+    private static void requireContiguous(LogMetadata metadata, List<LogEntry> entries) {
         long first = entries.getFirst().index();
-        if (first > image.last() + 1) {
+        if (first > metadata.lastIndex() + 1) {
             throw new IllegalArgumentException(
-                    "entry " + first + " leaves a gap after " + image.last());
+                    "entry " + first + " leaves a gap after " + metadata.lastIndex());
         }
-        long committed = Math.min(image.hardState().commit(), image.last());
-        if (first <= Math.max(image.base(), committed)) {
+        long committed = Math.min(metadata.hardState().commit(), metadata.lastIndex());
+        if (first <= Math.max(metadata.baseIndex(), committed)) {
             throw new IllegalArgumentException(
                     "entry " + first + " would replace a committed entry");
         }
@@ -252,19 +250,19 @@ final class XodusRaftLog implements RaftLog {
     public void reset(long index, long term) {
         CompletableFuture<Void> done;
         synchronized (lock) {
-            LogImage now = usable();
+            LogMetadata current = currentMetadata();
             pending.clear();
             durableIndex = Math.min(durableIndex, index);
-            done = enqueue(new Reset(), now.reset(index, term));
+            done = enqueue(new Reset(), current.reset(index, term));
         }
         IoThread.await(done);
     }
 
     /** Called under lock. */
-    private CompletableFuture<Void> enqueue(Change change, LogImage after) {
-        image = after;
+    private CompletableFuture<Void> enqueue(Change change, LogMetadata after) {
+        metadata = after;
         CompletableFuture<Void> future = new CompletableFuture<>();
-        queue.add(new Unit(change, after, future));
+        queue.add(new Batch(change, after, future));
         schedule();
         return future;
     }
@@ -272,33 +270,33 @@ final class XodusRaftLog implements RaftLog {
     private void schedule() {
         if (scheduled) return;
         scheduled = true;
-        writer.execute(this::drain);
+        writer.execute(this::processQueue);
     }
 
     @Override
     public void compact(long index) {
         synchronized (lock) {
-            LogImage now = usable();
-            if (index <= now.base()) return;
+            LogMetadata current = currentMetadata();
+            if (index <= current.baseIndex()) return;
             if (index > durableIndex) {
                 throw new IllegalArgumentException(
                         "entry " + index + " is not durable; " + durableIndex + " is");
             }
-            image = now.compact(index, now.term(index));
-            durable = durable.compact(index, now.term(index));
+            metadata = current.compact(index, current.term(index));
+            durable = durable.compact(index, current.term(index));
             schedule();
         }
     }
 
     // ---- the writer thread ----
 
-    private void drain() {
+    private void processQueue() {
         while (true) {
-            List<Unit> group = takeGroup();
+            List<Batch> group = takeGroup();
             if (group.isEmpty()) {
-                boolean removed = removeCompacted(REMOVED_AT_ONCE);
+                boolean deleted = deleteCompacted(DELETE_BATCH_SIZE);
                 synchronized (lock) {
-                    if (removed || !queue.isEmpty()) continue;
+                    if (deleted || !queue.isEmpty()) continue;
                     scheduled = false;
                     return;
                 }
@@ -306,7 +304,7 @@ final class XodusRaftLog implements RaftLog {
             try {
                 write(group);
             } catch (StorageException e) {
-                takeBack(group, e);
+                rollBack(group, e);
                 continue;
             } catch (RuntimeException | Error e) {
                 fail(group, e);
@@ -314,43 +312,43 @@ final class XodusRaftLog implements RaftLog {
             }
             acknowledge(group);
             // Faster than rows are added, as the queue may never be empty.
-            removeCompacted(Math.max(REMOVED_AT_ONCE, 2 * entries(group)));
+            deleteCompacted(Math.max(DELETE_BATCH_SIZE, 2 * countEntries(group)));
         }
     }
 
-    private static long entries(List<Unit> group) {
+    private static long countEntries(List<Batch> group) {
         long entries = 0;
-        for (Unit unit : group) {
-            if (unit.change instanceof Append append) entries += append.entries.size();
+        for (Batch batch : group) {
+            if (batch.change instanceof Append append) entries += append.countEntries.size();
         }
         return entries;
     }
 
-    private List<Unit> takeGroup() {
-        List<Unit> group = new ArrayList<>();
+    private List<Batch> takeGroup() {
+        List<Batch> group = new ArrayList<>();
         long bytes = 0;
         synchronized (lock) {
-            while (!queue.isEmpty() && bytes < GROUP_BYTES) {
-                Unit unit = queue.remove();
-                group.add(unit);
-                if (unit.change instanceof Append append) {
-                    for (LogEntry entry : append.entries) bytes += entry.data().length;
+            while (!queue.isEmpty() && bytes < MAX_GROUP_BYTES) {
+                Batch batch = queue.remove();
+                group.add(batch);
+                if (batch.change instanceof Append append) {
+                    for (LogEntry entry : append.countEntries) bytes += entry.data().length;
                 }
             }
         }
         return group;
     }
 
-    private void write(List<Unit> group) {
-        failure.check();
-        long begin = System.nanoTime();
-        Database target = database;
+    private void write(List<Batch> group) {
+        failure.throwIfFailed();
+        long startNanos = System.nanoTime();
+        XodusDatabase target = database;
         long first = storedFirst;
         long last = storedLast;
         boolean written = false;
         try {
             target.update(transaction -> {
-                for (Unit unit : group) apply(target, transaction, unit);
+                for (Batch batch : group) apply(target, transaction, batch);
             });
             written = true;
         } finally {
@@ -359,108 +357,114 @@ final class XodusRaftLog implements RaftLog {
                 storedLast = last;
             }
         }
-        long end = System.nanoTime();
-        env.observe(StorageEnv.Timing.LOG_WRITE, end - begin);
+        long writtenNanos = System.nanoTime();
+        env.observe(StorageEnv.Timing.LOG_WRITE, writtenNanos - startNanos);
         try {
-            target.force();
-        } catch (StorageException.NoSpace e) {
-            if (!openAgain()) throw e;
+            target.sync();
+        } catch (StorageException.NoSpaceException e) {
+            if (!reopen()) throw e;
         }
-        env.observe(StorageEnv.Timing.LOG_FSYNC, System.nanoTime() - end);
+        env.observe(StorageEnv.Timing.LOG_FSYNC, System.nanoTime() - writtenNanos);
     }
 
-    private void apply(Database target, Transaction transaction, Unit unit) {
-        switch (unit.change) {
-            case Append(var entries, var stateOrNull) -> {
+    private void apply(XodusDatabase target, Transaction transaction, Batch batch) {
+        switch (batch.change) {
+            case Append(var entries, var state) -> {
                 if (!entries.isEmpty()) put(target, transaction, entries);
-                if (stateOrNull != null) LogRows.putHardState(target, transaction, stateOrNull);
+                if (state != null) LogRecords.putHardState(target, transaction, state);
             }
             case Reset() -> {
-                LogRows.delete(target, transaction, storedFirst, storedLast);
-                LogImage after = unit.after;
-                LogRows.putBase(target, transaction, after.base(), after.baseTerm());
-                LogRows.putHardState(target, transaction, after.hardState());
-                storedFirst = after.base() + 1;
-                storedLast = after.base();
+                LogRecords.delete(target, transaction, storedFirst, storedLast);
+                LogMetadata after = batch.after;
+                LogRecords.putBase(target, transaction, after.baseIndex(), after.baseTerm());
+                LogRecords.putHardState(target, transaction, after.hardState());
+                storedFirst = after.baseIndex() + 1;
+                storedLast = after.baseIndex();
             }
-            case Initialize() -> LogRows.putIdentity(target, transaction, unit.after.identity());
+            case Initialize() ->
+                    LogRecords.putIdentity(target, transaction, batch.after.identity());
         }
     }
 
-    private void put(Database target, Transaction transaction, List<LogEntry> entries) {
+    private void put(XodusDatabase target, Transaction transaction, List<LogEntry> entries) {
         long first = entries.getFirst().index();
-        if (first <= storedLast) LogRows.delete(target, transaction, first, storedLast);
-        for (LogEntry entry : entries) LogRows.put(target, transaction, entry);
+        if (first <= storedLast) LogRecords.delete(target, transaction, first, storedLast);
+        for (LogEntry entry : entries) LogRecords.put(target, transaction, entry);
         storedLast = entries.getLast().index();
     }
 
-    private void acknowledge(List<Unit> group) {
+    private void acknowledge(List<Batch> group) {
         synchronized (lock) {
-            Unit last = group.getLast();
+            Batch last = group.getLast();
             // Nobody compacts while a reset is awaited, but perhaps while an append is.
             durable =
                     last.change instanceof Reset
                             ? last.after
-                            : last.after.compact(durable.base(), durable.baseTerm());
-            for (Unit unit : group) {
-                if (!(unit.change instanceof Append append)) continue;
+                            : last.after.compact(durable.baseIndex(), durable.baseTerm());
+            for (Batch batch : group) {
+                if (!(batch.change instanceof Append append)) continue;
                 // Not one that a later append has replaced meanwhile.
-                for (LogEntry entry : append.entries) pending.remove(entry.index(), entry);
+                for (LogEntry entry : append.countEntries) pending.remove(entry.index(), entry);
             }
             long replacedFrom = pending.isEmpty() ? Long.MAX_VALUE : pending.firstKey();
-            durableIndex = Math.min(durable.last(), Math.min(replacedFrom - 1, image.last()));
+            durableIndex =
+                    Math.min(durable.lastIndex(), Math.min(replacedFrom - 1, metadata.lastIndex()));
         }
-        for (Unit unit : group) unit.future.complete(null);
+        for (Batch batch : group) batch.future.complete(null);
     }
 
     /** Nothing of the group, nor of what waits behind it, is there any more. */
-    private void takeBack(List<Unit> group, StorageException reason) {
-        List<Unit> lost = new ArrayList<>(group);
+    private void rollBack(List<Batch> group, StorageException reason) {
+        List<Batch> failed = new ArrayList<>(group);
         synchronized (lock) {
-            lost.addAll(queue);
+            failed.addAll(queue);
             queue.clear();
             pending.clear();
-            image = durable;
-            durableIndex = image.last();
+            metadata = durable;
+            durableIndex = metadata.lastIndex();
         }
-        for (Unit unit : lost) unit.future.completeExceptionally(reason);
+        for (Batch batch : failed) batch.future.completeExceptionally(reason);
     }
 
-    private void fail(List<Unit> group, Throwable e) {
-        StorageException.Fatal fatal =
-                new StorageException.Fatal("the log's writer failed: " + e, e);
-        failure.poison(fatal);
-        takeBack(group, fatal);
+    private void fail(List<Batch> group, Throwable e) {
+        StorageException.FatalException fatal =
+                new StorageException.FatalException("the log's writer failed: " + e, e);
+        failure.markFailed(fatal);
+        rollBack(group, fatal);
     }
 
     /**
      * Goes back to the last mark. That is the one which found no space if enough of it was written
      * all the same: then this returns true, and the group is durable.
      */
-    private boolean openAgain() {
+    private boolean reopen() {
         environmentLock.writeLock().lock();
         try {
-            long marks = database.marks();
+            long checkpointSequence = database.checkpointSequence();
             database.close();
-            database = Generations.openCurrent(env, StorageProvider.Part.LOG, settings, failure);
-            Database opened = database;
+            database =
+                    CurrentGeneration.openCurrent(env, StorageProvider.Part.LOG, settings, failure);
+            XodusDatabase opened = database;
             Transaction transaction = opened.snapshot();
-            LogImage found = Database.translated(() -> LogRows.load(opened, transaction));
+            LogMetadata recovered =
+                    XodusDatabase.callXodus(() -> LogRecords.load(opened, transaction));
             transaction.abort();
-            storedFirst = found.base() + 1;
-            storedLast = found.last();
-            return opened.marks() > marks;
+            storedFirst = recovered.baseIndex() + 1;
+            storedLast = recovered.lastIndex();
+            return opened.checkpointSequence() > checkpointSequence;
         } catch (IOException | StorageException e) {
-            throw closedForGood(e);
+            throw reopenFailed(e);
         } finally {
             environmentLock.writeLock().unlock();
         }
     }
 
     /** There is no environment any more that a later call could use. */
-    private StorageException closedForGood(Exception e) {
-        var fatal = new StorageException.Fatal("cannot open the log again after a full disk", e);
-        failure.poison(fatal);
+    private StorageException reopenFailed(Exception e) {
+        var fatal =
+                new StorageException.FatalException(
+                        "cannot open the log again after a full disk", e);
+        failure.markFailed(fatal);
         return fatal;
     }
 
@@ -468,20 +472,20 @@ final class XodusRaftLog implements RaftLog {
      * Removes so many of the rows up to the base, lazily: the next force makes it durable. False
      * when there was nothing to remove, or no space to do it.
      */
-    private boolean removeCompacted(long rowsMax) {
+    private boolean deleteCompacted(long maxEntries) {
         long base;
         synchronized (lock) {
             // Not the image's, which may begin after a reset that is yet to find its space.
-            base = durable.base();
+            base = durable.baseIndex();
         }
-        if (storedFirst > base || failure.happened()) return false;
-        long to = Math.min(base, storedFirst + rowsMax - 1);
-        Database target = database;
+        if (storedFirst > base || failure.hasFailed()) return false;
+        long to = Math.min(base, storedFirst + maxEntries - 1);
+        XodusDatabase target = database;
         try {
             target.update(transaction -> {
-                long term = LogRows.read(target, transaction, to).term();
-                LogRows.delete(target, transaction, storedFirst, to);
-                LogRows.putBase(target, transaction, to, term);
+                long term = LogRecords.read(target, transaction, to).term();
+                LogRecords.delete(target, transaction, storedFirst, to);
+                LogRecords.putBase(target, transaction, to, term);
             });
             storedFirst = to + 1;
             return true;
@@ -498,56 +502,60 @@ final class XodusRaftLog implements RaftLog {
     public List<LogEntry> read(long from, long toExclusive, long maxBytes) {
         environmentLock.readLock().lock();
         try {
-            return readHeld(from, toExclusive, maxBytes);
+            return readLocked(from, toExclusive, maxBytes);
         } finally {
             environmentLock.readLock().unlock();
         }
     }
 
-    private List<LogEntry> readHeld(long from, long toExclusive, long maxBytes) {
-        Database source;
+    private List<LogEntry> readLocked(long from, long toExclusive, long maxBytes) {
+        XodusDatabase source;
         Transaction transaction;
-        List<LogEntry> fresh = new ArrayList<>(); // the end of the range, perhaps all of it
+        List<LogEntry> unwritten = new ArrayList<>(); // the end of the range, perhaps all of it
         synchronized (lock) {
-            LogImage now = usable();
+            LogMetadata current = currentMetadata();
             if (from >= toExclusive) return List.of();
-            requireHeld(now, from);
-            requireHeld(now, toExclusive - 1);
-            fresh.addAll(pending.subMap(from, toExclusive).values());
-            if (fresh.size() == toExclusive - from) return limited(List.of(), fresh, maxBytes);
+            requireInRange(current, from);
+            requireInRange(current, toExclusive - 1);
+            unwritten.addAll(pending.subMap(from, toExclusive).values());
+            if (unwritten.size() == toExclusive - from) {
+                return concatWithinLimit(List.of(), unwritten, maxBytes);
+            }
             source = database;
             transaction = source.snapshot();
         }
         try {
-            long stored = toExclusive - fresh.size();
-            List<LogEntry> old =
-                    Database.translated(
-                            () -> LogRows.read(source, transaction, from, stored, maxBytes));
-            return old.size() < stored - from ? old : limited(old, fresh, maxBytes);
+            long storedEnd = toExclusive - unwritten.size();
+            List<LogEntry> storedEntries =
+                    XodusDatabase.callXodus(
+                            () -> LogRecords.read(source, transaction, from, storedEnd, maxBytes));
+            return storedEntries.size() < storedEnd - from
+                    ? storedEntries
+                    : concatWithinLimit(storedEntries, unwritten, maxBytes);
         } catch (StorageException e) {
-            throw source.failed(e);
+            throw source.onReadFailure(e);
         } finally {
             transaction.abort();
         }
     }
 
-    private static List<LogEntry> limited(
+    private static List<LogEntry> concatWithinLimit(
             List<LogEntry> first, List<LogEntry> second, long maxBytes) {
-        List<LogEntry> all = new ArrayList<>(first);
-        long taken = 0;
-        for (LogEntry entry : first) taken += entry.data().length;
+        List<LogEntry> result = new ArrayList<>(first);
+        long totalBytes = 0;
+        for (LogEntry entry : first) totalBytes += entry.data().length;
         for (LogEntry entry : second) {
-            taken += entry.data().length;
-            if (taken > maxBytes && !all.isEmpty()) break;
-            all.add(entry);
+            totalBytes += entry.data().length;
+            if (totalBytes > maxBytes && !result.isEmpty()) break;
+            result.add(entry);
         }
-        return all;
+        return result;
     }
 
     @Override
     public long sizeOnDisk() {
         synchronized (lock) {
-            usable();
+            currentMetadata();
         }
         return database.sizeOnDisk();
     }
@@ -558,8 +566,8 @@ final class XodusRaftLog implements RaftLog {
             if (closed) return;
             closed = true;
         }
-        writer.call(this::keepCompaction);
-        writer.finish();
+        writer.call(this::syncCompaction);
+        writer.shutdown();
         environmentLock.writeLock().lock();
         try {
             database.close();
@@ -570,9 +578,9 @@ final class XodusRaftLog implements RaftLog {
     }
 
     /** Rows are removed lazily; a crash may bring entries back, a close should not. */
-    private Void keepCompaction() {
+    private Void syncCompaction() {
         try {
-            if (!failure.happened()) database.force();
+            if (!failure.hasFailed()) database.sync();
         } catch (StorageException e) {
             // They are there again at the next start, and are removed again.
         }

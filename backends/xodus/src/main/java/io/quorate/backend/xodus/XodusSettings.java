@@ -22,10 +22,10 @@ record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
     }
 
     private static XodusSettings of(Settings settings, long cacheBytes) {
-        long fileBytes = settings.bytes("file-bytes", 16 * MIB, 64 * KIB, 1024 * MIB);
-        int pageBytes = (int) settings.bytes("page-bytes", 4 * KIB, KIB, 64 * KIB);
-        long cache = settings.bytes("cache-bytes", cacheBytes, 64 * KIB, 1L << 40);
-        settings.refuseUnknown();
+        long fileBytes = settings.getByteSize("file-bytes", 16 * MIB, 64 * KIB, 1024 * MIB);
+        int pageBytes = (int) settings.getByteSize("page-bytes", 4 * KIB, KIB, 64 * KIB);
+        long cache = settings.getByteSize("cache-bytes", cacheBytes, 64 * KIB, 1L << 40);
+        settings.rejectUnknown();
         if (!isValidGeometry(fileBytes, pageBytes)) {
             throw new IllegalArgumentException(
                     "plugin xodus: page-bytes must be a power of two and file-bytes a multiple of"

@@ -1,10 +1,10 @@
 package io.quorate.backend.xodus;
 
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.DirectoryLock;
-import io.quorate.spi.storage.Install;
 import io.quorate.spi.storage.IoThread;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
@@ -37,31 +37,32 @@ final class XodusStateStore implements StateStore {
     private final XodusSettings settings;
     private final AutoCloseable directoryLock;
     private final IoThread writer = new IoThread("quorate-state-commit");
-    private final IoThread forcer = new IoThread("quorate-state-force");
-    private final Set<Holder> holders = ConcurrentHashMap.newKeySet();
-    private final Failure failure;
-    private final AtomicInteger forcesQueued = new AtomicInteger();
+    private final IoThread syncer = new IoThread("quorate-state-force");
+    private final Set<DatabaseRef> databaseRefs = ConcurrentHashMap.newKeySet();
+    private final FailureLatch failure;
+    private final AtomicInteger queuedSyncs = new AtomicInteger();
 
-    private volatile StateMeta meta;
-    private volatile Applied durableApplied;
+    private volatile StateMetadata meta;
+    private volatile LogPosition durableApplied;
     private volatile boolean closed;
 
     // Guarded by lock, which is never held over I/O.
     private final Object lock = new Object();
-    private Holder current;
-    private final Deque<Snapshot> idle = new ArrayDeque<>(); // of the last commit, no view's
+    private DatabaseRef current;
+    private final Deque<ReadSnapshot> idleSnapshots =
+            new ArrayDeque<>(); // of the last commit, no view's
     private long commits;
     private long lastGeneration;
-    private XodusInstall install;
+    private XodusSnapshotInstaller installer;
 
     /** An environment and how many hold it: the store, while it is current, and its views. */
-    private final class Holder {
-        final Database database;
+    private final class DatabaseRef {
+        final XodusDatabase database;
         private final AtomicInteger references = new AtomicInteger(1);
 
-        Holder(Database database) {
+        DatabaseRef(XodusDatabase database) {
             this.database = database;
-            holders.add(this);
+            databaseRefs.add(this);
         }
 
         void retain() {
@@ -69,18 +70,18 @@ final class XodusStateStore implements StateStore {
         }
 
         void release() {
-            if (references.decrementAndGet() == 0 && !closed) forcer.execute(this::remove);
+            if (references.decrementAndGet() == 0 && !closed) syncer.execute(this::delete);
         }
 
-        private void remove() {
-            if (!holders.remove(this)) return;
+        private void delete() {
+            if (!databaseRefs.remove(this)) return;
             try {
                 database.close();
                 database.delete();
-            } catch (StorageException.NoSpace e) {
+            } catch (StorageException.NoSpaceException e) {
                 // The next open removes what is left.
             } catch (StorageException e) {
-                failure.poison(e);
+                failure.markFailed(e);
             }
         }
     }
@@ -89,16 +90,16 @@ final class XodusStateStore implements StateStore {
             StorageEnv env,
             XodusSettings settings,
             AutoCloseable directoryLock,
-            Failure failure,
-            Database database) {
+            FailureLatch failure,
+            XodusDatabase database) {
         this.env = env;
         this.settings = settings;
         this.directoryLock = directoryLock;
         this.failure = failure;
-        current = new Holder(database);
+        current = new DatabaseRef(database);
         lastGeneration = database.generation();
         Transaction transaction = database.snapshot();
-        meta = Database.translated(() -> StateMeta.read(database, transaction));
+        meta = XodusDatabase.callXodus(() -> StateMetadata.read(database, transaction));
         transaction.abort();
         durableApplied = meta.applied();
     }
@@ -106,7 +107,7 @@ final class XodusStateStore implements StateStore {
     /** Opens and recovers, or creates, the state of a directory. */
     static XodusStateStore open(StorageEnv env) {
         XodusSettings settings = XodusSettings.ofState(env.settings());
-        AutoCloseable directoryLock = DirectoryLock.take(env);
+        AutoCloseable directoryLock = DirectoryLock.acquire(env);
         boolean opened = false;
         IoThread opener = new IoThread("quorate-state-open");
         try {
@@ -114,7 +115,7 @@ final class XodusStateStore implements StateStore {
             opened = true;
             return store;
         } finally {
-            opener.finish();
+            opener.shutdown();
             if (!opened) DirectoryLock.release(directoryLock);
         }
     }
@@ -122,9 +123,10 @@ final class XodusStateStore implements StateStore {
     private static XodusStateStore openLocked(
             StorageEnv env, XodusSettings settings, AutoCloseable directoryLock) {
         try {
-            Failure failure = new Failure(env);
-            Database database =
-                    Generations.openCurrent(env, StorageProvider.Part.STATE, settings, failure);
+            FailureLatch failure = new FailureLatch(env);
+            XodusDatabase database =
+                    CurrentGeneration.openCurrent(
+                            env, StorageProvider.Part.STATE, settings, failure);
             return new XodusStateStore(env, settings, directoryLock, failure, database);
         } catch (IOException e) {
             throw StorageException.of("cannot open the state in " + env.directory(), e);
@@ -132,218 +134,228 @@ final class XodusStateStore implements StateStore {
     }
 
     private void requireUsable() {
-        if (closed) throw new StorageException.Closed("state store xodus");
-        failure.check();
+        if (closed) throw new StorageException.ClosedException("state store xodus");
+        failure.throwIfFailed();
     }
 
     @Override
-    public Applied applied() {
+    public LogPosition applied() {
         requireUsable();
         return meta.applied();
     }
 
     @Override
-    public Applied durableApplied() {
+    public LogPosition durableApplied() {
         requireUsable();
         return durableApplied;
     }
 
     @Override
-    public CompletableFuture<Void> commit(WriteBatch batch, Applied at, Durability durability) {
+    public CompletableFuture<Void> commit(
+            WriteBatch batch, LogPosition position, Durability durability) {
         requireUsable();
-        long begin = System.nanoTime();
-        writer.call(() -> commitOnThread(batch, at));
+        long startNanos = System.nanoTime();
+        writer.call(() -> commitOnThread(batch, position));
         return switch (durability) {
             case LAZY -> CompletableFuture.completedFuture(null);
-            case FORCE -> {
+            case SYNC -> {
                 CompletableFuture<Void> done = new CompletableFuture<>();
-                forcer.execute(() -> force(done, begin));
+                syncer.execute(() -> sync(done, startNanos));
                 yield done;
             }
         };
     }
 
-    private Void commitOnThread(WriteBatch batch, Applied at) {
+    private Void commitOnThread(WriteBatch batch, LogPosition position) {
         requireUsable();
-        StateMeta before = meta;
-        if (at.index() < before.applied().index()) {
+        StateMetadata before = meta;
+        if (position.index() < before.applied().index()) {
             throw new IllegalArgumentException(
-                    "commit at index " + at.index() + " after " + before.applied().index());
+                    "commit at index " + position.index() + " after " + before.applied().index());
         }
-        Database database = currentDatabase();
-        StateMeta[] after = new StateMeta[1];
+        XodusDatabase database = currentDatabase();
+        StateMetadata[] after = new StateMetadata[1];
         database.update(transaction -> {
-            StateWriter change = new StateWriter(database, transaction, before);
-            change.apply(batch);
-            after[0] = change.finish(at);
+            StateWriter stateWriter = new StateWriter(database, transaction, before);
+            stateWriter.apply(batch);
+            after[0] = stateWriter.finish(position);
         });
-        published(after[0]);
+        publish(after[0]);
         // Files that Xodus has emptied go with the next force.
-        if (database.hasGarbage() && forcesQueued.get() == 0) {
-            forcesQueued.incrementAndGet();
-            forcer.execute(() -> {
-                forcesQueued.decrementAndGet();
-                forceQuietly();
+        if (database.hasGarbage() && queuedSyncs.get() == 0) {
+            queuedSyncs.incrementAndGet();
+            syncer.execute(() -> {
+                queuedSyncs.decrementAndGet();
+                syncQuietly();
             });
         }
         return null;
     }
 
-    private Database currentDatabase() {
+    private XodusDatabase currentDatabase() {
         synchronized (lock) {
             return current.database;
         }
     }
 
-    private void published(StateMeta after) {
-        List<Snapshot> old;
+    private void publish(StateMetadata after) {
+        List<ReadSnapshot> old;
         synchronized (lock) {
             meta = after;
             commits++;
-            old = List.copyOf(idle);
-            idle.clear();
+            old = List.copyOf(idleSnapshots);
+            idleSnapshots.clear();
         }
-        for (Snapshot snapshot : old) snapshot.end().run();
+        for (ReadSnapshot snapshot : old) snapshot.release().run();
     }
 
-    private void force(CompletableFuture<Void> done, long begin) {
+    private void sync(CompletableFuture<Void> done, long startNanos) {
         try {
             requireUsable();
-            forceCurrent();
-            env.observe(StorageEnv.Timing.STATE_COMMIT, System.nanoTime() - begin);
+            syncCurrent();
+            env.observe(StorageEnv.Timing.STATE_COMMIT, System.nanoTime() - startNanos);
             done.complete(null);
         } catch (StorageException e) {
             done.completeExceptionally(e);
         }
     }
 
-    private void forceQuietly() {
+    private void syncQuietly() {
         try {
-            if (!closed && !failure.happened()) forceCurrent();
+            if (!closed && !failure.hasFailed()) syncCurrent();
         } catch (StorageException e) {
             // A full disk may have room for the next force; the rest was reported by the thread
             // that poisoned the files.
         }
     }
 
-    private void forceCurrent() {
-        Holder held;
-        Applied covered;
+    private void syncCurrent() {
+        DatabaseRef ref;
+        LogPosition syncedPosition;
         synchronized (lock) {
-            held = current;
-            covered = meta.applied();
+            ref = current;
+            syncedPosition = meta.applied();
         }
-        held.database.force();
+        ref.database.sync();
         synchronized (lock) {
-            if (current == held) durableApplied = covered;
+            if (current == ref) durableApplied = syncedPosition;
         }
     }
 
     @Override
     public ReadView view() {
         requireUsable();
-        return new XodusView(snapshot(), () -> closed, this::giveBack);
+        return new XodusReadView(acquireSnapshot(), () -> closed, this::returnSnapshot);
     }
 
-    private Snapshot snapshot() {
-        Holder holder;
-        long commit;
+    private ReadSnapshot acquireSnapshot() {
+        DatabaseRef ref;
+        long commitNumber;
         synchronized (lock) {
-            Snapshot last = idle.poll();
-            if (last != null) return last;
-            holder = current;
-            holder.retain();
-            commit = commits;
+            ReadSnapshot reusable = idleSnapshots.poll();
+            if (reusable != null) return reusable;
+            ref = current;
+            ref.retain();
+            commitNumber = commits;
         }
         try {
-            Database database = holder.database;
+            XodusDatabase database = ref.database;
             Transaction transaction = database.snapshot();
-            Applied at = Database.translated(() -> StateMeta.read(database, transaction)).applied();
-            return new Snapshot(database, transaction, at, commit, () -> end(holder, transaction));
+            LogPosition position =
+                    XodusDatabase.callXodus(() -> StateMetadata.read(database, transaction))
+                            .applied();
+            return new ReadSnapshot(
+                    database,
+                    transaction,
+                    position,
+                    commitNumber,
+                    () -> endSnapshot(ref, transaction));
         } catch (StorageException e) {
-            holder.release();
+            ref.release();
             // What Xodus throws when it is closed under a reader is not damage.
-            if (closed) throw new StorageException.Closed("state store xodus");
+            if (closed) throw new StorageException.ClosedException("state store xodus");
             throw e;
         }
     }
 
-    private void giveBack(Snapshot snapshot) {
+    private void returnSnapshot(ReadSnapshot snapshot) {
         synchronized (lock) {
-            if (snapshot.commit() == commits) {
-                idle.push(snapshot);
+            if (snapshot.commitNumber() == commits) {
+                idleSnapshots.push(snapshot);
                 return;
             }
         }
-        snapshot.end().run();
+        snapshot.release().run();
     }
 
-    private void end(Holder holder, Transaction transaction) {
+    private void endSnapshot(DatabaseRef ref, Transaction transaction) {
         if (!closed) transaction.abort();
-        holder.release();
+        ref.release();
     }
 
     @Override
-    public Install beginInstall(Applied at) {
+    public SnapshotInstaller beginInstall(LogPosition position) {
         requireUsable();
         synchronized (lock) {
-            if (install != null) {
+            if (installer != null) {
                 throw new IllegalStateException("another install is open; close it first");
             }
-            install = new XodusInstall(this, at);
-            return install;
+            installer = new XodusSnapshotInstaller(this, position);
+            return installer;
         }
     }
 
     void endInstall() {
         synchronized (lock) {
-            install = null;
+            installer = null;
         }
     }
 
     /** A new, empty environment that nothing refers to yet. */
-    Database createDatabase() {
+    XodusDatabase createDatabase() {
         requireUsable();
         long generation;
         synchronized (lock) {
             generation = ++lastGeneration;
         }
         try {
-            return Database.create(env.io(), env.directory(), generation, settings, failure);
+            return XodusDatabase.create(env.io(), env.directory(), generation, settings, failure);
         } catch (IOException e) {
-            throw failed("cannot make an environment in " + env.directory(), e);
+            throw translate("cannot make an environment in " + env.directory(), e);
         }
     }
 
-    private StorageException failed(String doing, IOException e) {
-        StorageException failed = StorageException.of(doing, e);
-        if (failed instanceof StorageException.Fatal) failure.poison(failed);
-        return failed;
+    private StorageException translate(String operation, IOException e) {
+        StorageException exception = StorageException.of(operation, e);
+        if (exception instanceof StorageException.FatalException) failure.markFailed(exception);
+        return exception;
     }
 
     /** Makes a filled and forced environment the current one. */
-    void replace(Database database, StateMeta after) {
+    void replace(XodusDatabase database, StateMetadata after) {
         writer.call(() -> replaceOnThread(database, after));
     }
 
-    private Void replaceOnThread(Database database, StateMeta after) {
+    private Void replaceOnThread(XodusDatabase database, StateMetadata after) {
         requireUsable();
         try {
-            Generations.write(env.io(), env.directory(), database.generation());
+            CurrentGeneration.write(env.io(), env.directory(), database.generation());
         } catch (IOException e) {
-            StorageException failed =
+            StorageException exception =
                     StorageException.of(
                             "cannot make the new state in " + env.directory() + " current", e);
             // Only the next open knows which environment counts: the new one must stay too.
-            throw failed instanceof StorageException.Fatal ? database.poison(failed) : failed;
+            throw exception instanceof StorageException.FatalException
+                    ? database.markFailed(exception)
+                    : exception;
         }
-        Holder old;
+        DatabaseRef old;
         synchronized (lock) {
             old = current;
-            current = new Holder(database);
+            current = new DatabaseRef(database);
             durableApplied = after.applied();
         }
-        published(after);
+        publish(after);
         old.release();
         return null;
     }
@@ -366,47 +378,47 @@ final class XodusStateStore implements StateStore {
         requireUsable();
         writer.call(this::defragmentOnThread);
         // The old environment is removed there; the caller looks at the disk next.
-        forcer.call(() -> null);
+        syncer.call(() -> null);
     }
 
     private Void defragmentOnThread() {
-        Holder held;
+        DatabaseRef ref;
         synchronized (lock) {
-            held = current;
-            held.retain(); // not to be removed under the transaction
+            ref = current;
+            ref.retain(); // not to be removed under the transaction
         }
         try {
-            return copyOnThread(held.database);
+            return copyOnThread(ref.database);
         } finally {
-            held.release();
+            ref.release();
         }
     }
 
-    private Void copyOnThread(Database from) {
-        StateFeed feed = new StateFeed(createDatabase());
+    private Void copyOnThread(XodusDatabase source) {
+        BulkLoader loader = new BulkLoader(createDatabase());
         boolean done = false;
         try {
-            replaceOnThread(feed.database(), copy(from, feed));
+            replaceOnThread(loader.database(), copy(source, loader));
             done = true;
         } finally {
-            if (!done) feed.discard();
+            if (!done) loader.discard();
         }
         return null;
     }
 
-    private StateMeta copy(Database from, StateFeed feed) {
-        Transaction transaction = from.snapshot();
-        try (Cursor cursor = from.data().openCursor(transaction)) {
-            while (Database.translated(cursor::getNext)) {
-                ByteIterable key = Database.iterable(Database.bytes(cursor.getKey()));
+    private StateMetadata copy(XodusDatabase source, BulkLoader loader) {
+        Transaction transaction = source.snapshot();
+        try (Cursor cursor = source.data().openCursor(transaction)) {
+            while (XodusDatabase.callXodus(cursor::getNext)) {
+                ByteIterable key = XodusDatabase.iterable(XodusDatabase.bytes(cursor.getKey()));
                 byte[] value =
-                        Database.translated(
-                                () -> from.values().decode(transaction, cursor.getValue()));
-                feed.put(key, value);
+                        XodusDatabase.callXodus(
+                                () -> source.values().decode(transaction, cursor.getValue()));
+                loader.put(key, value);
             }
-            return feed.finish(meta.applied());
+            return loader.finish(meta.applied());
         } catch (StorageException e) {
-            throw from.failed(e);
+            throw source.onReadFailure(e);
         } finally {
             transaction.abort();
         }
@@ -415,38 +427,38 @@ final class XodusStateStore implements StateStore {
     @Override
     public void verify() {
         requireUsable();
-        Holder held;
+        DatabaseRef ref;
         synchronized (lock) {
-            held = current;
-            held.retain();
+            ref = current;
+            ref.retain();
         }
         try {
-            held.database.verify();
+            ref.database.verify();
         } finally {
-            held.release();
+            ref.release();
         }
     }
 
     @Override
     public void close() {
-        XodusInstall open;
+        XodusSnapshotInstaller openInstaller;
         synchronized (lock) {
             if (closed) return;
-            open = install;
+            openInstaller = installer;
         }
-        if (open != null) open.close();
+        if (openInstaller != null) openInstaller.close();
         synchronized (lock) {
             if (closed) return;
             closed = true;
         }
-        writer.finish();
+        writer.shutdown();
         try {
-            forcer.call(() -> {
-                for (Holder holder : holders) holder.database.close();
+            syncer.call(() -> {
+                for (DatabaseRef ref : databaseRefs) ref.database.close();
                 return null;
             });
         } finally {
-            forcer.finish();
+            syncer.shutdown();
             DirectoryLock.release(directoryLock);
         }
     }

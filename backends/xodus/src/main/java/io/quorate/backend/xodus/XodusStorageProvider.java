@@ -12,10 +12,10 @@ public final class XodusStorageProvider implements StorageProvider {
     static final String NAME = "xodus";
 
     /** A batch is one Xodus transaction, and that lives in the heap. */
-    private static final long BATCH_BYTES_MAX = 256L << 20;
+    private static final long MAX_BATCH_BYTES = 256L << 20;
 
-    private static final int KEY_BYTES_MAX = 32 << 10;
-    private static final int VALUE_BYTES_MAX = 128 << 20;
+    private static final int MAX_KEY_BYTES = 32 << 10;
+    private static final int MAX_VALUE_BYTES = 128 << 20;
 
     @Override
     public String name() {
@@ -44,7 +44,7 @@ public final class XodusStorageProvider implements StorageProvider {
 
     @Override
     public Capabilities capabilities() {
-        return new Capabilities(KEY_BYTES_MAX, VALUE_BYTES_MAX, BATCH_BYTES_MAX, true, false);
+        return new Capabilities(MAX_KEY_BYTES, MAX_VALUE_BYTES, MAX_BATCH_BYTES, true, false);
     }
 
     @Override

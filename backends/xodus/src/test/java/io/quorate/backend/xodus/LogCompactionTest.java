@@ -7,8 +7,8 @@ import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.tck.SimulatedDisk;
-import io.quorate.spi.storage.tck.SimulatedDisk.Call;
-import io.quorate.spi.storage.tck.StorageTesting;
+import io.quorate.spi.storage.tck.SimulatedDisk.Operation;
+import io.quorate.spi.storage.tck.TestStorageEnv;
 
 import org.junit.jupiter.api.Test;
 
@@ -25,21 +25,22 @@ class LogCompactionTest {
     private final SimulatedDisk disk = new SimulatedDisk();
 
     @Test
-    void anAppendWaitsForAPartOfACompactionOnly() throws Exception {
-        SimulatedDisk then;
+    void appendDoesNotWaitForWholeCompaction() throws Exception {
+        SimulatedDisk diskAfterAppend;
         try (RaftLog log = open(disk)) {
             log.append(entries(1, COUNT - 1), null).join();
             // After a group twice as many rows may go as it had entries, so the last one is small.
             log.append(entries(COUNT, 1), new HardState(1, 1, COUNT)).join();
-            HeldCalls writes = new HeldCalls(disk, call -> call == Call.EXTEND);
+            DiskOperationBlocker writes =
+                    new DiskOperationBlocker(disk, operation -> operation == Operation.EXTEND);
             log.compact(COUNT);
-            writes.await();
+            writes.awaitBlocked();
             CompletableFuture<SimulatedDisk> durable =
                     log.append(entries(COUNT + 1, 1), null).thenApply(done -> disk.copy());
             writes.release();
-            then = durable.get(60, TimeUnit.SECONDS);
+            diskAfterAppend = durable.get(60, TimeUnit.SECONDS);
         }
-        try (RaftLog log = open(then)) {
+        try (RaftLog log = open(diskAfterAppend)) {
             assertTrue(log.baseIndex() < COUNT, "all was removed before the append");
             assertEquals(COUNT + 1, log.lastIndex());
             assertEquals(1, log.baseTerm());
@@ -52,7 +53,8 @@ class LogCompactionTest {
     }
 
     private static RaftLog open(SimulatedDisk disk) {
-        return new XodusStorageProvider().openLog(StorageTesting.env(Path.of("log")).on(disk));
+        return new XodusStorageProvider()
+                .openLog(TestStorageEnv.forDirectory(Path.of("log")).withFileIo(disk));
     }
 
     private static List<LogEntry> entries(long from, int count) {

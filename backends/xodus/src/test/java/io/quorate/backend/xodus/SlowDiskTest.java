@@ -2,15 +2,15 @@ package io.quorate.backend.xodus;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.WriteBatch;
 import io.quorate.spi.storage.tck.SimulatedDisk;
-import io.quorate.spi.storage.tck.SimulatedDisk.Call;
-import io.quorate.spi.storage.tck.StorageTesting;
+import io.quorate.spi.storage.tck.SimulatedDisk.Operation;
+import io.quorate.spi.storage.tck.TestStorageEnv;
 
 import org.junit.jupiter.api.Test;
 
@@ -26,32 +26,35 @@ class SlowDiskTest {
     private static final byte[] VALUE = new byte[300];
 
     private final SimulatedDisk disk = new SimulatedDisk();
-    private volatile Thread slow;
+    private volatile Thread slowReader;
 
     @Test
-    void aReadThatWaitsForTheDiskHoldsUpNoOtherView() throws Exception {
-        StorageTesting env =
-                StorageTesting.env(Path.of("state"))
-                        .on(disk)
+    void blockedReadDoesNotBlockOtherViews() throws Exception {
+        TestStorageEnv env =
+                TestStorageEnv.forDirectory(Path.of("state"))
+                        .withFileIo(disk)
                         .with("page-bytes", "1KiB")
                         .with("cache-bytes", "64KiB");
         try (StateStore store = new XodusStorageProvider().openState(env)) {
             fill(store);
-            HeldCalls reads =
-                    new HeldCalls(
-                            disk, call -> call == Call.READ && Thread.currentThread() == slow);
+            DiskOperationBlocker reads =
+                    new DiskOperationBlocker(
+                            disk,
+                            operation ->
+                                    operation == Operation.READ
+                                            && Thread.currentThread() == slowReader);
             try (ReadView first = store.view();
                     ReadView second = store.view()) {
-                slow = Thread.ofPlatform().unstarted(() -> readAll(first));
-                slow.start();
+                slowReader = Thread.ofPlatform().unstarted(() -> readAll(first));
+                slowReader.start();
                 try {
-                    reads.await();
+                    reads.awaitBlocked();
                     CompletableFuture<byte[]> other =
                             CompletableFuture.supplyAsync(() -> second.get(KEYS, key(COUNT - 1)));
                     assertArrayEquals(VALUE, other.get(60, TimeUnit.SECONDS));
                 } finally {
                     reads.release();
-                    slow.join();
+                    slowReader.join();
                 }
             }
         }
@@ -60,7 +63,7 @@ class SlowDiskTest {
     private static void fill(StateStore store) {
         WriteBatch batch = new WriteBatch();
         for (int i = 0; i < COUNT; i++) batch.put(KEYS, key(i), VALUE);
-        store.commit(batch, new Applied(1, 1), Durability.FORCE).join();
+        store.commit(batch, new LogPosition(1, 1), Durability.SYNC).join();
     }
 
     /** More than the cache holds. */

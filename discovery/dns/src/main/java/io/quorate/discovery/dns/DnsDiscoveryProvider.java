@@ -1,10 +1,10 @@
 package io.quorate.discovery.dns;
 
-import io.quorate.api.dns.Resolver;
+import io.quorate.api.dns.DnsResolver;
 import io.quorate.spi.discovery.DiscoveryEnv;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.DiscoveryProvider;
-import io.quorate.spi.discovery.Founders;
+import io.quorate.spi.discovery.InitialCluster;
 import io.quorate.spi.plugin.Settings;
 
 import java.time.Duration;
@@ -14,15 +14,15 @@ import java.time.Duration;
  * DN-08).
  */
 public final class DnsDiscoveryProvider implements DiscoveryProvider {
-    private static final Duration HALF_A_MINUTE = Duration.ofSeconds(30);
+    private static final Duration DEFAULT_RETRY_TIMEOUT = Duration.ofSeconds(30);
 
-    private final Waiting.Clock clock;
+    private final DnsRetryLoop.Clock clock;
 
     public DnsDiscoveryProvider() {
-        this(Waiting.Clock.SYSTEM);
+        this(DnsRetryLoop.Clock.SYSTEM);
     }
 
-    DnsDiscoveryProvider(Waiting.Clock clock) {
+    DnsDiscoveryProvider(DnsRetryLoop.Clock clock) {
         this.clock = clock;
     }
 
@@ -47,14 +47,15 @@ public final class DnsDiscoveryProvider implements DiscoveryProvider {
     }
 
     @Override
-    public Founders find(DiscoveryEnv env) {
+    public InitialCluster discover(DiscoveryEnv env) {
         Settings settings = env.settings();
-        String domain = settings.text("srv", "");
-        String cluster = settings.text("srv-name", "");
-        String server = settings.text("name-server", "");
-        Duration patience =
-                settings.duration("patience", HALF_A_MINUTE, Duration.ZERO, Duration.ofHours(1));
-        settings.refuseUnknown();
+        String domain = settings.getString("srv", "");
+        String clusterName = settings.getString("srv-name", "");
+        String nameServer = settings.getString("name-server", "");
+        Duration retryTimeout =
+                settings.getDuration(
+                        "patience", DEFAULT_RETRY_TIMEOUT, Duration.ZERO, Duration.ofHours(1));
+        settings.rejectUnknown();
         if (domain.isEmpty()) {
             throw new DiscoveryException("no domain is given; name it with --discovery-srv");
         }
@@ -64,8 +65,9 @@ public final class DnsDiscoveryProvider implements DiscoveryProvider {
                             + String.join(",", env.peerUrls())
                             + "; advertise one with --initial-advertise-peer-urls");
         }
-        Resolver resolver = server.isEmpty() ? Resolver.SYSTEM : Resolver.at(server);
-        Records records = new Records(resolver, domain, cluster);
-        return new Waiting(clock, patience).until(() -> records.founders(env));
+        DnsResolver resolver =
+                nameServer.isEmpty() ? DnsResolver.SYSTEM : DnsResolver.forServer(nameServer);
+        SrvClusterLookup lookup = new SrvClusterLookup(resolver, domain, clusterName);
+        return new DnsRetryLoop(clock, retryTimeout).retry(() -> lookup.resolve(env));
     }
 }

@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.dns.testing.NameServer;
-import io.quorate.api.dns.testing.NameServer.Service;
+import io.quorate.api.dns.testing.FakeNameServer;
+import io.quorate.api.dns.testing.FakeNameServer.Service;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.DiscoveryProvider;
-import io.quorate.spi.discovery.Founders;
-import io.quorate.spi.discovery.tck.Asking;
+import io.quorate.spi.discovery.InitialCluster;
 import io.quorate.spi.discovery.tck.DiscoveryContract;
+import io.quorate.spi.discovery.tck.TestDiscoveryEnv;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -30,16 +30,16 @@ class DnsDiscoveryTest extends DiscoveryContract {
     private static final String SECURE = "_etcd-server-ssl._tcp.example.com";
     private static final String PLAIN = "_etcd-server._tcp.example.com";
 
-    private NameServer names;
+    private FakeNameServer nameServer;
 
     @BeforeEach
     void open() throws IOException {
-        names = new NameServer(Map.of());
+        nameServer = new FakeNameServer(Map.of());
     }
 
     @AfterEach
     void close() {
-        names.close();
+        nameServer.close();
     }
 
     @Override
@@ -48,7 +48,7 @@ class DnsDiscoveryTest extends DiscoveryContract {
     }
 
     @Override
-    protected boolean knowsNames() {
+    protected boolean resolvesMemberNames() {
         return false;
     }
 
@@ -61,7 +61,7 @@ class DnsDiscoveryTest extends DiscoveryContract {
     }
 
     @Override
-    protected Map<String, String> announce(Map<String, List<String>> members) {
+    protected Map<String, String> prepareCluster(Map<String, List<String>> members) {
         Map<String, List<Service>> records = new TreeMap<>();
         for (List<String> urls : members.values()) {
             URI url = URI.create(urls.getFirst());
@@ -70,112 +70,115 @@ class DnsDiscoveryTest extends DiscoveryContract {
                             name -> new ArrayList<>())
                     .add(new Service(0, 0, url.getPort(), url.getHost()));
         }
-        records.forEach((name, places) -> names.serve(name, places.toArray(Service[]::new)));
+        records.forEach((name, targets) -> nameServer.serve(name, targets.toArray(Service[]::new)));
         return settings();
     }
 
     private Map<String, String> settings() {
-        return Map.of("srv", "example.com", "name-server", names.url());
+        return Map.of("srv", "example.com", "name-server", nameServer.url());
     }
 
     /** By its address, whatever the others are called and however the records are turned. */
     @Test
     @Tag("DN-04")
-    void aMemberFindsItselfByItsAddress() {
-        names.host("a.example.com", "10.0.0.1")
-                .host("b.example.com", "10.0.0.9", "10.0.0.2")
-                .host("host-of-b.example.com", "10.0.0.2", "10.0.0.8");
+    void memberIdentifiesItselfByAddress() {
+        nameServer
+                .addHost("a.example.com", "10.0.0.1")
+                .addHost("b.example.com", "10.0.0.9", "10.0.0.2")
+                .addHost("host-of-b.example.com", "10.0.0.2", "10.0.0.8");
         Service a = new Service(0, 0, 2380, "a.example.com");
         Service b = new Service(0, 0, 2380, "b.example.com");
-        Service nowhere = new Service(0, 0, 2380, "c.example.com");
-        names.serve(PLAIN, a, b, nowhere);
-        Founders one = find("http://host-of-b.example.com:2380");
-        names.serve(PLAIN, nowhere, b, a);
-        Founders other = find("http://10.0.0.1:2380");
+        Service unresolvable = new Service(0, 0, 2380, "c.example.com");
+        nameServer.serve(PLAIN, a, b, unresolvable);
+        InitialCluster first = discover("http://host-of-b.example.com:2380");
+        nameServer.serve(PLAIN, unresolvable, b, a);
+        InitialCluster second = discover("http://10.0.0.1:2380");
         assertEquals(
                 "0=http://a.example.com:2380,1=http://b.example.com:2380,2=http://c.example.com:2380",
-                one.toString());
-        assertEquals(one.peerUrls(), other.peerUrls());
-        assertEquals("1", one.self());
-        assertEquals("0", other.self());
+                first.toString());
+        assertEquals(first.peerUrls(), second.peerUrls());
+        assertEquals("1", first.localName());
+        assertEquals("0", second.localName());
     }
 
     @Test
     @Tag("DN-05")
-    void aMemberThatIsNotInTheRecordsIsRefused() {
-        names.host("a.example.com", "10.0.0.1").host("alias.example.com", "10.0.0.1");
-        names.serve(PLAIN, new Service(0, 0, 2380, "a.example.com"));
+    void failsIfLocalMemberIsMissingOrAmbiguous() {
+        nameServer.addHost("a.example.com", "10.0.0.1").addHost("alias.example.com", "10.0.0.1");
+        nameServer.serve(PLAIN, new Service(0, 0, 2380, "a.example.com"));
         assertEquals(
                 "cannot find local etcd member \"q\" in SRV records; none of"
                         + " [http://a.example.com:2380] leads to http://10.0.0.1:7001",
-                refused("http://10.0.0.1:7001"));
-        assertTrue(refused("https://10.0.0.1:2380").contains("has scheme mismatch"));
-        names.serve(
+                failureMessage("http://10.0.0.1:7001"));
+        assertTrue(failureMessage("https://10.0.0.1:2380").contains("has scheme mismatch"));
+        nameServer.serve(
                 PLAIN,
                 new Service(0, 0, 2380, "a.example.com"),
                 new Service(0, 0, 2380, "alias.example.com"));
-        assertTrue(refused("http://10.0.0.1:2380").endsWith("leave one of them"));
+        assertTrue(failureMessage("http://10.0.0.1:2380").endsWith("leave one of them"));
     }
 
     /** A typing error in the domain ends the start at once. */
     @Test
-    void aDomainWithoutRecordsIsRefused() {
+    void failsIfDomainHasNoRecords() {
         assertEquals(
                 "dns lookup errors: lookup _etcd-server-ssl._tcp.example.com: no such host and"
                         + " lookup _etcd-server._tcp.example.com: no such host",
-                refused("http://10.0.0.1:2380"));
+                failureMessage("http://10.0.0.1:2380"));
     }
 
     /** The records name this member's host before DNS knows it, then not even the server is up. */
     @Test
-    void aNameServerThatIsLateIsWaitedFor() throws IOException {
-        names.serve(PLAIN, new Service(0, 0, 2380, "a.example.com"));
-        int port = names.port();
+    void retriesUntilNameServerIsReady() throws IOException {
+        nameServer.serve(PLAIN, new Service(0, 0, 2380, "a.example.com"));
+        int port = nameServer.port();
         Map<String, String> settings = settings();
-        names.close();
-        List<Runnable> later =
+        nameServer.close();
+        List<Runnable> stepsBetweenRetries =
                 new ArrayList<>(
                         List.of(
-                                () -> names = restarted(port),
-                                () -> names.host("a.example.com", "10.0.0.1")));
+                                () -> nameServer = restarted(port),
+                                () -> nameServer.addHost("a.example.com", "10.0.0.1")));
         AtomicLong now = new AtomicLong();
-        Waiting.Clock clock =
-                new Waiting.Clock() {
+        DnsRetryLoop.Clock clock =
+                new DnsRetryLoop.Clock() {
                     @Override
                     public long nanoTime() {
                         return now.get();
                     }
 
                     @Override
-                    public void sleep(Duration pause) {
-                        now.addAndGet(pause.toNanos());
-                        if (!later.isEmpty()) later.removeFirst().run();
+                    public void sleep(Duration duration) {
+                        now.addAndGet(duration.toNanos());
+                        if (!stepsBetweenRetries.isEmpty()) stepsBetweenRetries.removeFirst().run();
                     }
                 };
-        var patient = new DnsDiscoveryProvider(clock);
-        Asking asking = Asking.of("q", List.of("http://10.0.0.1:2380"), patient, settings);
-        assertEquals("0", patient.find(asking).self());
+        var retryingProvider = new DnsDiscoveryProvider(clock);
+        TestDiscoveryEnv env =
+                TestDiscoveryEnv.of(
+                        "q", List.of("http://10.0.0.1:2380"), retryingProvider, settings);
+        assertEquals("0", retryingProvider.discover(env).localName());
         assertEquals(2, Duration.ofNanos(now.get()).toSeconds());
 
-        names.close();
-        assertThrows(DiscoveryException.class, () -> patient.find(asking));
+        nameServer.close();
+        assertThrows(DiscoveryException.class, () -> retryingProvider.discover(env));
         assertEquals(32, Duration.ofNanos(now.get()).toSeconds());
     }
 
-    private static NameServer restarted(int port) {
+    private static FakeNameServer restarted(int port) {
         try {
-            return new NameServer(
+            return new FakeNameServer(
                     port, Map.of(PLAIN, List.of(new Service(0, 0, 2380, "a.example.com"))));
         } catch (IOException e) {
             throw new AssertionError(e);
         }
     }
 
-    private Founders find(String url) {
-        return provider().find(Asking.of("q", List.of(url), provider(), settings()));
+    private InitialCluster discover(String url) {
+        return provider().discover(TestDiscoveryEnv.of("q", List.of(url), provider(), settings()));
     }
 
-    private String refused(String url) {
-        return assertThrows(DiscoveryException.class, () -> find(url)).getMessage();
+    private String failureMessage(String url) {
+        return assertThrows(DiscoveryException.class, () -> discover(url)).getMessage();
     }
 }

@@ -3,7 +3,7 @@ package io.quorate.discovery.fixed;
 import io.quorate.spi.discovery.DiscoveryEnv;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.DiscoveryProvider;
-import io.quorate.spi.discovery.Founders;
+import io.quorate.spi.discovery.InitialCluster;
 import io.quorate.spi.plugin.Settings;
 
 /**
@@ -32,18 +32,18 @@ public final class StaticDiscoveryProvider implements DiscoveryProvider {
     }
 
     @Override
-    public Founders find(DiscoveryEnv env) {
+    public InitialCluster discover(DiscoveryEnv env) {
         Settings settings = env.settings();
-        String members = settings.text("initial-cluster", "");
-        settings.refuseUnknown();
-        Founders founders = Founders.parse(members, env.token());
-        if (founders.peerUrls().isEmpty()) {
+        String members = settings.getString("initial-cluster", "");
+        settings.rejectUnknown();
+        InitialCluster cluster = InitialCluster.parse(members, env.token());
+        if (cluster.peerUrls().isEmpty()) {
             throw new DiscoveryException(
                     "the initial cluster is empty; list all members in --initial-cluster, such as "
                             + env.name()
                             + "="
                             + env.peerUrls().getFirst());
         }
-        return founders;
+        return cluster;
     }
 }

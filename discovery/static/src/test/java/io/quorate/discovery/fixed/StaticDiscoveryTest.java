@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.DiscoveryProvider;
-import io.quorate.spi.discovery.Founders;
-import io.quorate.spi.discovery.tck.Asking;
+import io.quorate.spi.discovery.InitialCluster;
 import io.quorate.spi.discovery.tck.DiscoveryContract;
+import io.quorate.spi.discovery.tck.TestDiscoveryEnv;
 
 import org.junit.jupiter.api.Test;
 
@@ -22,27 +22,28 @@ class StaticDiscoveryTest extends DiscoveryContract {
     }
 
     @Override
-    protected Map<String, String> announce(Map<String, List<String>> members) {
-        return Map.of("initial-cluster", new Founders(new TreeMap<>(members), "t").toString());
+    protected Map<String, String> prepareCluster(Map<String, List<String>> members) {
+        return Map.of(
+                "initial-cluster", new InitialCluster(new TreeMap<>(members), "t").toString());
     }
 
     @Test
-    void theTokenIsTheOneOfTheConfiguration() {
-        assertEquals("etcd-cluster", provider().find(asking("a=http://a:1")).token());
+    void usesConfiguredClusterToken() {
+        assertEquals("etcd-cluster", provider().discover(envWith("a=http://a:1")).token());
     }
 
     @Test
-    void anEmptyListIsRefusedWithAnExample() {
-        DiscoveryException refused =
-                assertThrows(DiscoveryException.class, () -> provider().find(asking("")));
+    void emptyListIsRejectedWithExample() {
+        DiscoveryException error =
+                assertThrows(DiscoveryException.class, () -> provider().discover(envWith("")));
         assertEquals(
                 "the initial cluster is empty; list all members in --initial-cluster, such as"
                         + " a=http://a:1",
-                refused.getMessage());
+                error.getMessage());
     }
 
-    private Asking asking(String members) {
-        return Asking.of(
+    private TestDiscoveryEnv envWith(String members) {
+        return TestDiscoveryEnv.of(
                 "a", List.of("http://a:1"), provider(), Map.of("initial-cluster", members));
     }
 }

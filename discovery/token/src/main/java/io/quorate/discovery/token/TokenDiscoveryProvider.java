@@ -1,7 +1,7 @@
 package io.quorate.discovery.token;
 
-import io.quorate.api.client.ClientConfig;
-import io.quorate.api.client.Tls;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.plugin.Settings;
 
@@ -14,9 +14,9 @@ import java.util.Optional;
  * The discovery {@code token}: members meet at a token among the keys of a running cluster (FL-37
  * to FL-46, D3-01 to D3-04).
  */
-public final class TokenDiscoveryProvider extends MeetingProvider {
-    private static final Duration HOUR = Duration.ofHours(1);
-    private static final Duration RETRY = Duration.ofMillis(500);
+public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
+    private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(500);
 
     @Override
     public String name() {
@@ -29,31 +29,36 @@ public final class TokenDiscoveryProvider extends MeetingProvider {
     }
 
     @Override
-    Place place(Settings settings) {
-        String token = settings.text("token", "");
+    Target createTarget(Settings settings) {
+        String token = settings.getString("token", "");
         ClientConfig config = config(settings);
-        settings.refuseUnknown();
+        settings.rejectUnknown();
         if (token.isEmpty()) {
             throw new DiscoveryException("there is no token; give one with --discovery-token");
         }
-        return new Place(new ClusterRegistry(config, token), token);
+        return new Target(new V3DiscoveryRegistry(config, token), token);
     }
 
     private static ClientConfig config(Settings settings) {
-        List<String> endpoints = List.of(settings.text("endpoints", "").split(","));
-        Optional<Tls> tls = tls(settings);
-        Duration dial =
-                settings.duration(
-                        "dial-timeout", Duration.ofSeconds(2), Duration.ofMillis(1), HOUR);
-        Duration request =
-                settings.duration(
-                        "request-timeout", Duration.ofSeconds(5), Duration.ofMillis(1), HOUR);
-        Duration alive =
-                settings.duration("keepalive-time", Duration.ofSeconds(2), Duration.ZERO, HOUR);
-        Duration dead =
-                settings.duration("keepalive-timeout", Duration.ofSeconds(6), Duration.ZERO, HOUR);
-        String user = settings.secret("user");
-        String password = settings.secret("password");
+        List<String> endpoints = List.of(settings.getString("endpoints", "").split(","));
+        Optional<ClientTlsConfig> tls = tls(settings);
+        Duration dialTimeout =
+                settings.getDuration(
+                        "dial-timeout", Duration.ofSeconds(2), Duration.ofMillis(1), MAX_TIMEOUT);
+        Duration requestTimeout =
+                settings.getDuration(
+                        "request-timeout",
+                        Duration.ofSeconds(5),
+                        Duration.ofMillis(1),
+                        MAX_TIMEOUT);
+        Duration keepAliveTime =
+                settings.getDuration(
+                        "keepalive-time", Duration.ofSeconds(2), Duration.ZERO, MAX_TIMEOUT);
+        Duration keepAliveTimeout =
+                settings.getDuration(
+                        "keepalive-timeout", Duration.ofSeconds(6), Duration.ZERO, MAX_TIMEOUT);
+        String user = settings.getSecret("user");
+        String password = settings.getSecret("password");
         try {
             ClientConfig config = ClientConfig.of("127.0.0.1:2379");
             if (tls.isPresent()) config = config.withTls(tls.get());
@@ -65,33 +70,33 @@ public final class TokenDiscoveryProvider extends MeetingProvider {
                                 colon < 0 ? password : user.substring(colon + 1));
             }
             return config.withEndpoints(endpoints)
-                    .withTimeouts(dial, request)
-                    .withKeepAlive(alive, dead)
-                    .withRetries(Integer.MAX_VALUE, RETRY);
+                    .withTimeouts(dialTimeout, requestTimeout)
+                    .withKeepAlive(keepAliveTime, keepAliveTimeout)
+                    .withRetries(Integer.MAX_VALUE, RETRY_BACKOFF);
         } catch (IllegalArgumentException e) {
             throw new DiscoveryException("--discovery-endpoints: " + e.getMessage(), e);
         }
     }
 
     /** As etcd's clients: files ask for TLS, and so does its being wanted. */
-    private static Optional<Tls> tls(Settings settings) {
+    private static Optional<ClientTlsConfig> tls(Settings settings) {
         Optional<Path> cert = file(settings, "cert");
         Optional<Path> key = file(settings, "key");
-        Optional<Path> trusted = file(settings, "cacert");
-        boolean plain = settings.flag("insecure-transport", true);
-        boolean trustful = settings.flag("insecure-skip-tls-verify", false);
+        Optional<Path> caFile = file(settings, "cacert");
+        boolean insecureTransport = settings.getBoolean("insecure-transport", true);
+        boolean skipVerify = settings.getBoolean("insecure-skip-tls-verify", false);
         if (cert.isPresent() != key.isPresent()) {
             throw new DiscoveryException(
                     "--discovery-cert and --discovery-key go together; one of them is missing");
         }
-        boolean wanted = cert.isPresent() || trusted.isPresent() || !plain || trustful;
-        return wanted
-                ? Optional.of(new Tls(trusted, cert, key, trustful, Optional.empty()))
+        boolean useTls = cert.isPresent() || caFile.isPresent() || !insecureTransport || skipVerify;
+        return useTls
+                ? Optional.of(new ClientTlsConfig(caFile, cert, key, skipVerify, Optional.empty()))
                 : Optional.empty();
     }
 
     private static Optional<Path> file(Settings settings, String name) {
-        String text = settings.text(name, "");
+        String text = settings.getString(name, "");
         return text.isEmpty() ? Optional.empty() : Optional.of(Path.of(text));
     }
 }

@@ -1,12 +1,12 @@
 package io.quorate.discovery.token;
 
-import io.quorate.api.client.Tls;
-import io.quorate.api.http.HttpClient;
-import io.quorate.api.http.HttpUrl;
-import io.quorate.api.http.TlsLayer;
-import io.quorate.api.text.BadValue;
-import io.quorate.api.text.GoUrl;
-import io.quorate.api.text.MemberUrl;
+import io.quorate.api.client.connection.ClientTlsConfig;
+import io.quorate.api.common.GoUrl;
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.client.HttpClient;
+import io.quorate.api.http.client.HttpUrl;
+import io.quorate.api.http.client.TlsLayer;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.plugin.Settings;
 
@@ -20,11 +20,11 @@ import java.util.Optional;
  * The discovery {@code url}: members meet at a URL, which is a token of a public registry or a
  * directory of any server with the keys of the v2 API (FX-03, DS-02 to DS-09).
  */
-public final class UrlDiscoveryProvider extends MeetingProvider {
+public final class UrlDiscoveryProvider extends RegistryDiscoveryProvider {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
 
     /** A service that went away without a word is found out in this time. */
-    private static final Duration LONGEST_WAIT = Duration.ofMinutes(2);
+    private static final Duration LONG_POLL_TIMEOUT = Duration.ofMinutes(2);
 
     @Override
     public String name() {
@@ -37,48 +37,49 @@ public final class UrlDiscoveryProvider extends MeetingProvider {
     }
 
     @Override
-    Place place(Settings settings) {
-        String url = settings.text("url", "");
-        String proxy = settings.text("proxy", "");
-        String trusted = settings.text("cacert", "");
-        settings.refuseUnknown();
+    Target createTarget(Settings settings) {
+        String url = settings.getString("url", "");
+        String proxy = settings.getString("proxy", "");
+        String caFile = settings.getString("cacert", "");
+        settings.rejectUnknown();
         HttpUrl directory = parse(url, "--discovery");
-        Optional<MemberUrl> via = Optional.empty();
+        Optional<MemberUrl> proxyUrl = Optional.empty();
         if (!proxy.isEmpty()) {
-            String whole = proxy.contains("://") ? proxy : "http://" + proxy;
-            via = Optional.of(parse(whole, "--discovery-proxy").origin());
+            String withScheme = proxy.contains("://") ? proxy : "http://" + proxy;
+            proxyUrl = Optional.of(parse(withScheme, "--discovery-proxy").origin());
         }
-        TlsLayer tls = directory.origin().secure() ? trust(trusted) : TlsLayer.DEFAULT;
-        var client = new HttpClient(tls, CONNECT_TIMEOUT, 1, via);
+        TlsLayer tls = directory.origin().isSecure() ? tlsLayer(caFile) : TlsLayer.DEFAULT;
+        var client = new HttpClient(tls, CONNECT_TIMEOUT, 1, proxyUrl);
         // The whole URL tells the cluster from others (DS-08).
-        return new Place(new HttpRegistry(client, url, LONGEST_WAIT), url);
+        return new Target(new V2DiscoveryRegistry(client, url, LONG_POLL_TIMEOUT), url);
     }
 
     private static HttpUrl parse(String text, String flag) {
         try {
             boolean hasUser = GoUrl.parse(text).base().matches("[^/]*//[^/]*@.*");
             HttpUrl url = HttpUrl.parse(text);
-            if (!hasUser && !url.origin().local()) return url;
-        } catch (BadValue e) {
+            if (!hasUser && !url.origin().isUnixSocket()) return url;
+        } catch (InvalidValueException e) {
             // Told below, without the text, for there may be a password in it.
         }
         throw new DiscoveryException(
                 flag
-                        + " must be a URL such as https://discovery.example.com/TOKEN, without a user");
+                        + " must be a URL such as https://discovery.example.com/TOKEN, without a"
+                        + " user");
     }
 
     /**
-     * @param certificates file of those that may have signed the server's; empty for the system
-     *     roots
+     * @param caFile file of those that may have signed the server's; empty for the system roots
      */
-    private static TlsLayer trust(String certificates) {
-        Optional<Path> file =
-                certificates.isEmpty() ? Optional.empty() : Optional.of(Path.of(certificates));
-        Tls tls = new Tls(file, Optional.empty(), Optional.empty(), false, Optional.empty());
+    private static TlsLayer tlsLayer(String caFile) {
+        Optional<Path> file = caFile.isEmpty() ? Optional.empty() : Optional.of(Path.of(caFile));
+        ClientTlsConfig tls =
+                new ClientTlsConfig(
+                        file, Optional.empty(), Optional.empty(), false, Optional.empty());
         try {
             return TlsLayer.of(tls.context().getSocketFactory());
         } catch (IOException | GeneralSecurityException e) {
-            throw new DiscoveryException("cannot trust " + certificates + ": " + e.getMessage(), e);
+            throw new DiscoveryException("cannot trust " + caFile + ": " + e.getMessage(), e);
         }
     }
 }

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.http.HttpClient;
-import io.quorate.api.http.TlsLayer;
+import io.quorate.api.http.client.HttpClient;
+import io.quorate.api.http.client.TlsLayer;
 import io.quorate.spi.discovery.DiscoveryException;
-import io.quorate.spi.discovery.Founders;
-import io.quorate.spi.discovery.tck.Asking;
+import io.quorate.spi.discovery.InitialCluster;
+import io.quorate.spi.discovery.tck.TestDiscoveryEnv;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -31,18 +31,18 @@ import java.util.Map;
 /** What is said to a server of the v2 API, and how its answers are taken. */
 @Timeout(60)
 class UrlDiscoveryTest {
-    private static final String SIZE =
+    private static final String SIZE_RESPONSE =
             "200 OK\n{\"node\":{\"key\":\"/t/_config/size\",\"value\":\"%s\"}}";
-    private static final String A = node("1", "a=http://a:1", 7);
+    private static final String MEMBER_A = node("1", "a=http://a:1", 7);
 
-    private CannedServer server;
-    private String self;
+    private StubHttpServer server;
+    private String localId;
 
     @BeforeEach
     void open() throws IOException {
-        server = new CannedServer();
-        self = Long.toHexString(member().memberId(server.url() + "/t"));
-        server.answer("GET /t/_config/size", SIZE.formatted("2"));
+        server = new StubHttpServer();
+        localId = Long.toHexString(member().memberId(server.url() + "/t"));
+        server.stub("GET /t/_config/size", SIZE_RESPONSE.formatted("2"));
     }
 
     @AfterEach
@@ -61,44 +61,46 @@ class UrlDiscoveryTest {
     }
 
     private String put() {
-        return "PUT /t/" + self + "?prevExist=false value=b%3Dhttp%3A%2F%2Fb%3A1";
+        return "PUT /t/" + localId + "?prevExist=false value=b%3Dhttp%3A%2F%2Fb%3A1";
     }
 
     @Test
     @Tag("DS-02")
     @Tag("DS-08")
-    void aMemberRegistersAndTakesTheWholeUrlForItsToken() {
-        String own = node(self, "b=http://b:1", 8);
-        server.answer("GET /t", directory(A));
-        server.answer(put(), "201 Created\n{\"action\":\"create\",\"node\":" + own + "}");
-        server.onPut(() -> server.answer("GET /t", directory(own, A)));
-        Founders founders = find();
-        assertEquals("a=http://a:1,b=http://b:1", founders.toString());
-        assertEquals(server.url() + "/t", founders.token());
+    void memberRegistersAndUsesUrlAsClusterToken() {
+        String localNode = node(localId, "b=http://b:1", 8);
+        server.stub("GET /t", directory(MEMBER_A));
+        server.stub(put(), "201 Created\n{\"action\":\"create\",\"node\":" + localNode + "}");
+        server.onPut(() -> server.stub("GET /t", directory(localNode, MEMBER_A)));
+        InitialCluster cluster = discover();
+        assertEquals("a=http://a:1,b=http://b:1", cluster.toString());
+        assertEquals(server.url() + "/t", cluster.token());
     }
 
     /** A start that was cut off has registered already. */
     @Test
     @Tag("DS-05")
-    void anIdThatIsTakenIsEitherTheMembersOwnOrRefused() {
+    void existingIdIsAcceptedOnlyWithSameValue() {
         String exists =
                 "412 Precondition Failed\n{\"errorCode\":105,\"message\":\"Key already exists\"}";
-        server.answer("GET /t", directory(A, node(self, "b=http://b:1", 8)));
-        server.answer(put(), exists);
-        server.answer("GET /t/" + self, "200 OK\n{\"node\":" + node(self, "b=http://b:1", 8) + "}");
-        assertEquals("a=http://a:1,b=http://b:1", find().toString());
-        server.answer("GET /t/" + self, "200 OK\n{\"node\":" + node(self, "c=http://b:1", 8) + "}");
-        String taken = refused();
-        assertTrue(taken.contains("(discovery: found duplicate id)"), taken);
+        server.stub("GET /t", directory(MEMBER_A, node(localId, "b=http://b:1", 8)));
+        server.stub(put(), exists);
+        server.stub(
+                "GET /t/" + localId, "200 OK\n{\"node\":" + node(localId, "b=http://b:1", 8) + "}");
+        assertEquals("a=http://a:1,b=http://b:1", discover().toString());
+        server.stub(
+                "GET /t/" + localId, "200 OK\n{\"node\":" + node(localId, "c=http://b:1", 8) + "}");
+        String message = failureMessage();
+        assertTrue(message.contains("(discovery: found duplicate id)"), message);
     }
 
     @Test
     @Tag("DS-05")
-    void aTokenThatIsNoneIsRefused() {
-        server.answer(
+    void unknownTokenOrInvalidEndpointIsRejected() {
+        server.stub(
                 "GET /t/_config/size",
                 "404 Not Found\n{\"errorCode\":100,\"message\":\"Key not found\",\"index\":5}");
-        String unknown = refused();
+        String unknown = failureMessage();
         assertTrue(
                 unknown.endsWith(
                         "(discovery: size key not found); say how many members the cluster"
@@ -106,55 +108,57 @@ class UrlDiscoveryTest {
                                 + server.url()
                                 + "/t/_config/size -d value=3"),
                 unknown);
-        server.answer("GET /t/_config/size", "200 OK\n<html>Welcome</html>");
-        String page = refused();
-        assertTrue(page.contains("(discovery: bad discovery endpoint)"), page);
+        server.stub("GET /t/_config/size", "200 OK\n<html>Welcome</html>");
+        String htmlError = failureMessage();
+        assertTrue(htmlError.contains("(discovery: bad discovery endpoint)"), htmlError);
     }
 
     @Test
     @Tag("DS-07")
     @Tag("SD-17")
-    void aProxyIsAskedInThePlaceOfTheService() {
+    void requestsGoThroughConfiguredProxy() {
         String url = "http://stack_discovery.invalid/t";
         var plugin = new UrlDiscoveryProvider();
         Map<String, String> settings = Map.of("url", url, "proxy", server.url());
-        Asking asking = Asking.of("b", List.of("http://b:1"), plugin, settings);
-        self = Long.toHexString(asking.memberId(url));
-        String own = node(self, "b=http://b:1", 8);
-        server.answer("GET " + url + "/_config/size", SIZE.formatted("2"));
-        server.answer("GET " + url, directory(A, own));
-        server.answer(put().replace("PUT /t", "PUT " + url), "201 Created\n{\"node\":" + own + "}");
-        assertEquals("a=http://a:1,b=http://b:1", plugin.find(asking).toString());
+        TestDiscoveryEnv env = TestDiscoveryEnv.of("b", List.of("http://b:1"), plugin, settings);
+        localId = Long.toHexString(env.memberId(url));
+        String localNode = node(localId, "b=http://b:1", 8);
+        server.stub("GET " + url + "/_config/size", SIZE_RESPONSE.formatted("2"));
+        server.stub("GET " + url, directory(MEMBER_A, localNode));
+        server.stub(
+                put().replace("PUT /t", "PUT " + url), "201 Created\n{\"node\":" + localNode + "}");
+        assertEquals("a=http://a:1,b=http://b:1", plugin.discover(env).toString());
     }
 
     @Test
     void redirectsAreFollowedWithTheSameMethodAndBody() {
-        String own = node(self, "b=http://b:1", 8);
+        String localNode = node(localId, "b=http://b:1", 8);
         String moved = "307 Temporary Redirect\r\nLocation: %s\n";
-        server.answer("GET /t", moved.formatted(server.url() + "/u"));
-        server.answer("GET /u", directory(A));
-        server.answer(put(), moved.formatted("/u/self"));
-        server.answer(
-                "PUT /u/self value=b%3Dhttp%3A%2F%2Fb%3A1", "201 Created\n{\"node\":" + own + "}");
-        server.onPut(() -> server.answer("GET /u", directory(own, A)));
-        assertEquals("a=http://a:1,b=http://b:1", find().toString());
+        server.stub("GET /t", moved.formatted(server.url() + "/u"));
+        server.stub("GET /u", directory(MEMBER_A));
+        server.stub(put(), moved.formatted("/u/self"));
+        server.stub(
+                "PUT /u/self value=b%3Dhttp%3A%2F%2Fb%3A1",
+                "201 Created\n{\"node\":" + localNode + "}");
+        server.onPut(() -> server.stub("GET /u", directory(localNode, MEMBER_A)));
+        assertEquals("a=http://a:1,b=http://b:1", discover().toString());
     }
 
     /** The machine of a service that loses its power closes no connection. */
     @Test
     @Tag("DS-06")
-    void aWaitWhoseAnswerHasBegunEndsInTime() throws Exception {
+    void longPollTimesOutAfterResponseHeaders() throws Exception {
         try (ServerSocket service = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            Thread.ofVirtual().start(() -> beginAnAnswer(service));
+            Thread.ofVirtual().start(() -> sendHeadersAndStall(service));
             String url = "http://127.0.0.1:" + service.getLocalPort() + "/t";
             var client = new HttpClient(TlsLayer.DEFAULT, Duration.ofSeconds(30), 1);
-            try (var registry = new HttpRegistry(client, url, Duration.ofSeconds(1))) {
+            try (var registry = new V2DiscoveryRegistry(client, url, Duration.ofSeconds(1))) {
                 assertTimeoutPreemptively(Duration.ofSeconds(40), () -> registry.awaitChange(7));
             }
         }
     }
 
-    private static void beginAnAnswer(ServerSocket service) {
+    private static void sendHeadersAndStall(ServerSocket service) {
         String head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
         try (Socket client = service.accept()) {
             client.getInputStream().read();
@@ -167,27 +171,28 @@ class UrlDiscoveryTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "t", "ftp://a/t", "http:///t", "http://a:sesame@b/t", "http://a b"})
-    void aUrlThatIsNoneIsRefusedWithoutTellingIt(String url) {
+    void invalidUrlIsRejectedWithoutEchoingIt(String url) {
         var plugin = new UrlDiscoveryProvider();
-        Asking asking = Asking.of("b", List.of("http://b:1"), plugin, Map.of("url", url));
+        TestDiscoveryEnv env =
+                TestDiscoveryEnv.of("b", List.of("http://b:1"), plugin, Map.of("url", url));
         String message =
-                assertThrows(DiscoveryException.class, () -> plugin.find(asking)).getMessage();
+                assertThrows(DiscoveryException.class, () -> plugin.discover(env)).getMessage();
         assertTrue(message.startsWith("--discovery must be a URL such as "), message);
     }
 
-    private Founders find() {
-        return new UrlDiscoveryProvider().find(member());
+    private InitialCluster discover() {
+        return new UrlDiscoveryProvider().discover(member());
     }
 
-    private Asking member() {
-        return Asking.of(
+    private TestDiscoveryEnv member() {
+        return TestDiscoveryEnv.of(
                 "b",
                 List.of("http://b:1"),
                 new UrlDiscoveryProvider(),
                 Map.of("url", server.url() + "/t"));
     }
 
-    private String refused() {
-        return assertThrows(DiscoveryException.class, this::find).getMessage();
+    private String failureMessage() {
+        return assertThrows(DiscoveryException.class, this::discover).getMessage();
     }
 }

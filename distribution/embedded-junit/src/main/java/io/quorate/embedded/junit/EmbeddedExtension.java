@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  */
 public final class EmbeddedExtension implements ParameterResolver {
     private static final Namespace NAMESPACE = Namespace.create(EmbeddedExtension.class);
-    private static final Map<Class<?>, Supplier<AutoCloseable>> STARTS =
+    private static final Map<Class<?>, Supplier<AutoCloseable>> FACTORIES =
             Map.of(
                     EmbeddedServer.class,
                     EmbeddedServer::inMemory,
@@ -35,7 +35,7 @@ public final class EmbeddedExtension implements ParameterResolver {
 
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
-        return STARTS.containsKey(parameter.getParameter().getType());
+        return FACTORIES.containsKey(parameter.getParameter().getType());
     }
 
     /** A store looks into those of its class first, and closes what it holds when it ends. */
@@ -43,6 +43,6 @@ public final class EmbeddedExtension implements ParameterResolver {
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         return context.getStore(NAMESPACE)
                 .computeIfAbsent(
-                        parameter.getParameter().getType(), type -> STARTS.get(type).get());
+                        parameter.getParameter().getType(), type -> FACTORIES.get(type).get());
     }
 }

@@ -2,20 +2,33 @@ package io.quorate.engine.node;
 
 import static java.lang.System.Logger.Level.INFO;
 
-import io.quorate.api.http.Request;
-import io.quorate.api.text.LogFields;
-import io.quorate.engine.metrics.MetricRegistry;
-import io.quorate.engine.node.upkeep.Chores;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.http.client.Request;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.auth.Authentication;
+import io.quorate.engine.node.apply.ApplyLoop;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.node.lease.LeaseTimeToLive;
+import io.quorate.engine.node.maintenance.PeriodicTasks;
+import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.metrics.AppendStatistics;
+import io.quorate.engine.node.raft.ElectionTickAdvance;
+import io.quorate.engine.node.raft.RaftEvent;
+import io.quorate.engine.node.raft.RaftLoop;
+import io.quorate.engine.node.raft.RaftStatusJson;
+import io.quorate.engine.node.runtime.NodeRuntime;
+import io.quorate.engine.node.runtime.Ticker;
+import io.quorate.engine.node.runtime.Workers;
 import io.quorate.engine.raft.RaftStatus;
-import io.quorate.engine.state.Alarm;
-import io.quorate.engine.state.Caller;
-import io.quorate.engine.state.Command;
-import io.quorate.engine.state.KvHash;
-import io.quorate.engine.state.Member;
-import io.quorate.engine.state.Result;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StoreHash;
-import io.quorate.engine.tokens.Authentication;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
@@ -43,16 +56,16 @@ public final class Node implements AutoCloseable {
     private final NodeConfig config;
     private final ClusterSettings cluster;
     private final NodeRuntime runtime;
-    private final Assembly parts;
+    private final NodeComponents components;
     private final Ticker.Handle ticks;
-    private final Chores chores;
+    private final PeriodicTasks periodicTasks;
     private final AtomicBoolean closed = new AtomicBoolean();
-    private volatile boolean handsOver = true;
+    private volatile boolean transferLeadershipOnClose = true;
     // Born by run(), before anybody has the node.
     private Workers.Worker applyWorker;
     private Workers.Worker raftWorker;
     private Workers.Worker lessorWorker;
-    private Optional<HeadStart> headStart = Optional.empty();
+    private Optional<ElectionTickAdvance> tickAdvance = Optional.empty();
 
     /**
      * Recovers, bootstraps or replays; returns when the replica runs, which for a cluster of one is
@@ -68,7 +81,7 @@ public final class Node implements AutoCloseable {
             StateStore store,
             MetricRegistry metrics,
             NodeListener listener) {
-        return start(config, ClusterSettings.ALONE, log, store, metrics, listener);
+        return start(config, ClusterSettings.STANDALONE, log, store, metrics, listener);
     }
 
     /**
@@ -95,9 +108,9 @@ public final class Node implements AutoCloseable {
             MetricRegistry metrics,
             NodeListener listener,
             NodeRuntime runtime) {
-        try (var onFailure = new Closing(log, store)) {
+        try (var onFailure = new CloseGuard(log, store)) {
             Node node = new Node(config, cluster, log, store, metrics, listener, runtime);
-            onFailure.keep();
+            onFailure.release();
             node.run();
             return node;
         }
@@ -114,27 +127,28 @@ public final class Node implements AutoCloseable {
         this.config = config;
         this.cluster = cluster;
         this.runtime = runtime;
-        this.parts =
-                new Assembly(config, cluster, log, store, registry, listener, runtime, this::halt);
-        parts.metrics.observe(this);
+        this.components =
+                new NodeComponents(
+                        config, cluster, log, store, registry, listener, runtime, this::halt);
+        components.metrics.observe(this);
         this.ticks = runtime.ticker().start(config.tick(), this::tick);
-        this.chores = parts.startChores();
+        this.periodicTasks = components.startPeriodicTasks();
     }
 
     private void tick() {
-        parts.raft.tick();
-        parts.peers.ifPresent(Peers::tick);
-        parts.leases.tick();
-        parts.treeExpiry.tick();
-        parts.authentication.tick();
-        parts.publication.tick();
-        parts.version.tick();
-        parts.disk.tick();
-        parts.shutdown.tick();
+        components.raft.tick();
+        components.peers.ifPresent(PeerManager::tick);
+        components.leases.tick();
+        components.v2Expirer.tick();
+        components.authentication.tick();
+        components.publisher.tick();
+        components.versionMonitor.tick();
+        components.disk.tick();
+        components.shutdown.tick();
     }
 
     private void run() {
-        String agreed = clusterVersion();
+        String clusterVersion = clusterVersion();
         LOG.log(
                 INFO,
                 "starting etcd server",
@@ -142,29 +156,33 @@ public final class Node implements AutoCloseable {
                         "local-member-id",
                         memberHex(),
                         "local-server-version",
-                        Version.ETCD,
+                        ServerVersion.ETCD,
                         "cluster-id",
-                        Long.toHexString(parts.identity.clusterId()),
+                        Long.toHexString(components.identity.clusterId()),
                         "cluster-version",
-                        agreed.isEmpty() ? "to_be_decided" : Version.majorMinor(agreed)));
-        List<Member> members = parts.firstPeers;
+                        clusterVersion.isEmpty()
+                                ? "to_be_decided"
+                                : ServerVersion.majorMinor(clusterVersion)));
+        List<Member> members = components.initialPeers;
         // Before the loops run, or this would overwrite what they have applied meanwhile.
-        parts.peers.ifPresent(way -> way.keep(members));
+        components.peers.ifPresent(peers -> peers.update(members));
         Workers workers = runtime.workers();
-        applyWorker = workers.start("apply-" + memberHex(), parts.apply);
-        raftWorker = workers.start("raft-" + memberHex(), parts.raft);
-        lessorWorker = workers.start("lessor-" + memberHex(), parts.lessor);
-        if (parts.state.isRemovedMember(parts.identity.memberId())) {
-            parts.shutdown.removed();
+        applyWorker = workers.start("apply-" + memberHex(), components.apply);
+        raftWorker = workers.start("raft-" + memberHex(), components.raft);
+        lessorWorker = workers.start("lessor-" + memberHex(), components.lessor);
+        if (components.state.isRemovedMember(components.identity.memberId())) {
+            components.shutdown.onRemoved();
         } else {
-            parts.publication.begin();
+            components.publisher.publish();
             // A state that was never flushed lists no members yet.
-            headStart =
-                    members.size() != 1 ? parts.peers.flatMap(this::headStart) : Optional.empty();
+            tickAdvance =
+                    members.size() != 1
+                            ? components.peers.flatMap(this::startTickAdvance)
+                            : Optional.empty();
         }
     }
 
-    private Optional<HeadStart> headStart(Peers others) {
+    private Optional<ElectionTickAdvance> startTickAdvance(PeerManager peers) {
         if (!cluster.electionTickAdvance()) {
             LOG.log(
                     INFO,
@@ -173,33 +191,34 @@ public final class Node implements AutoCloseable {
             return Optional.empty();
         }
         return Optional.of(
-                new HeadStart(
-                        parts.identity.memberId(),
+                new ElectionTickAdvance(
+                        components.identity.memberId(),
                         config.electionTicks(),
-                        others::active,
-                        parts.raft::advance,
+                        peers::activeCount,
+                        components.raft::advanceTicks,
                         runtime.nanoTime(),
                         runtime.ticker()));
     }
 
     /**
      * Proposes a command to the cluster. The future completes with its result after the local
-     * apply, or with an {@link io.quorate.engine.state.EtcdException}: what apply refused it with;
-     * NO_SPACE (SE-46), after the alarm is raised; TOO_MANY_REQUESTS (SE-26) and REQUEST_TOO_LARGE
-     * (SE-40), of which nothing was proposed; TIMEOUT (SE-23) and STOPPED, after which it may still
-     * be applied, at most once. Membership changes are not checked here; see {@link #reconfigure}.
+     * apply, or with an {@link io.quorate.engine.state.model.EtcdException}: what apply refused it
+     * with; NO_SPACE (SE-46), after the alarm is raised; TOO_MANY_REQUESTS (SE-26) and
+     * REQUEST_TOO_LARGE (SE-40), of which nothing was proposed; TIMEOUT (SE-23) and STOPPED, after
+     * which it may still be applied, at most once. Membership changes are not checked here; see
+     * {@link #reconfigure}.
      *
      * @param caller on whose behalf; its right to it is checked when it is applied
      */
     public CompletableFuture<Result> propose(Command command, Caller caller) {
-        return parts.proposer.propose(command, caller);
+        return components.proposer.propose(command, caller);
     }
 
     /**
      * As {@link #propose(Command, Caller)} on behalf of nobody, which suffices while auth is off.
      */
     public CompletableFuture<Result> propose(Command command) {
-        return parts.proposer.propose(command);
+        return components.proposer.propose(command);
     }
 
     /**
@@ -207,7 +226,7 @@ public final class Node implements AutoCloseable {
      * behalf of the server itself, which may end every lease.
      */
     CompletableFuture<Result> propose(Command command, long term) {
-        return parts.proposer.propose(command, term);
+        return components.proposer.propose(command, term);
     }
 
     /**
@@ -230,10 +249,11 @@ public final class Node implements AutoCloseable {
      */
     public CompletableFuture<Result> reconfigure(Command change, String token) {
         return change instanceof Command.MemberPromote learner
-                ? parts.promotion.promote(learner, token)
-                : parts.reconfiguration
-                        .check(change, parts.inbox::inspect)
-                        .thenCompose(checked -> propose(change));
+                ? components.promoter.promote(learner, token)
+                : components
+                        .reconfigValidator
+                        .check(change, components.inbox::status)
+                        .thenCompose(validated -> propose(change));
     }
 
     /**
@@ -241,7 +261,7 @@ public final class Node implements AutoCloseable {
      * MEMBER_NOT_FOUND, LEARNER_NOT_READY, NOT_ENOUGH_STARTED or STOPPED.
      */
     public CompletableFuture<Void> checkPromotion(long learner) {
-        return parts.promotion.check(new Command.MemberPromote(learner));
+        return components.promoter.check(new Command.MemberPromote(learner));
     }
 
     /**
@@ -251,7 +271,7 @@ public final class Node implements AutoCloseable {
      * @param target a voting member
      */
     public CompletableFuture<Void> moveLeader(long target) {
-        return parts.handover.to(target);
+        return components.leadershipTransfer.transferTo(target);
     }
 
     /**
@@ -259,58 +279,59 @@ public final class Node implements AutoCloseable {
      * role, and on a leader how far each member is. Fails with STOPPED.
      */
     public CompletableFuture<String> raftStatusJson() {
-        return inspect().thenApply(RaftStatusJson::of);
+        return raftStatus().thenApply(RaftStatusJson::of);
     }
 
     /** A picture of raft, taken between two turns of its thread. */
-    CompletableFuture<RaftStatus> inspect() {
-        return parts.inbox.inspect();
+    CompletableFuture<RaftStatus> raftStatus() {
+        return components.inbox.status();
     }
 
     /**
      * Completes when the local state is at least as new as every write acknowledged before the call
-     * (read index, then local apply), or with an {@link io.quorate.engine.state.EtcdException}:
-     * TIMEOUT or STOPPED. Concurrent calls share a round.
+     * (read index, then local apply), or with an {@link
+     * io.quorate.engine.state.model.EtcdException}: TIMEOUT or STOPPED. Concurrent calls share a
+     * round.
      */
-    public CompletableFuture<Void> linearizablePoint() {
-        return parts.inbox.linearizablePoint();
+    public CompletableFuture<Void> readBarrier() {
+        return components.inbox.readBarrier();
     }
 
     /**
      * Grants a lease, as {@link #propose} a command.
      *
      * @param id 0 for one that this member picks (LE-02)
-     * @param ttlSeconds raised to {@link #leaseTtlMin} (LE-04)
+     * @param ttlSeconds raised to {@link #minLeaseTtl} (LE-04)
      * @param caller as for {@link #propose(Command, Caller)}
      */
     public CompletableFuture<Result> grantLease(long id, long ttlSeconds, Caller caller) {
-        return parts.leases.grant(id, ttlSeconds, caller);
+        return components.leases.grant(id, ttlSeconds, caller);
     }
 
     /** As {@link #grantLease(long, long, Caller)} on behalf of nobody. */
     public CompletableFuture<Result> grantLease(long id, long ttlSeconds) {
-        return grantLease(id, ttlSeconds, Caller.NOBODY);
+        return grantLease(id, ttlSeconds, Caller.ANONYMOUS);
     }
 
     /** The users of the tokens that callers show. */
     public Authentication authentication() {
-        return parts.authentication;
+        return components.authentication;
     }
 
     /** The shortest lease, in seconds: one and a half election timeouts (LE-04). */
-    public long leaseTtlMin() {
-        return config.leaseTtlMin();
+    public long minLeaseTtl() {
+        return config.minLeaseTtl();
     }
 
     /**
      * Renews a lease; the seconds that it was given, 0 when there is no such lease (LE-07). One
      * that is over is waited for until it is revoked (SE-76). Nothing goes into the log. Ends with
-     * an {@link io.quorate.engine.state.EtcdException} when no leader answers in time: TIMEOUT,
-     * TIMEOUT_WAIT_APPLIED, NO_LEADER or STOPPED. Any member may be asked; it asks the leader
-     * (LE-09).
+     * an {@link io.quorate.engine.state.model.EtcdException} when no leader answers in time:
+     * TIMEOUT, TIMEOUT_WAIT_APPLIED, NO_LEADER or STOPPED. Any member may be asked; it asks the
+     * leader (LE-09).
      */
     public CompletableFuture<Long> renewLease(long id) {
-        return parts.leases.renew(id);
+        return components.leases.renew(id);
     }
 
     /**
@@ -320,8 +341,8 @@ public final class Node implements AutoCloseable {
      *
      * @throws IllegalArgumentException for bytes that are no such request
      */
-    public CompletableFuture<byte[]> answerLeaseRenewal(byte[] request) {
-        return parts.leases.answerRenewal(request);
+    public CompletableFuture<byte[]> handleLeaseRenewal(byte[] request) {
+        return components.leases.handleRenewal(request);
     }
 
     /**
@@ -334,36 +355,36 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException if the request is malformed or too large
      */
     public CompletableFuture<byte[]> renewLeaseBatch(byte[] request) {
-        return parts.leases.renewBatch(request);
+        return components.leases.renewBatch(request);
     }
 
     /**
-     * As {@link #answerLeaseRenewal}, for POST /leases/internal: how long a lease still lives, and
+     * As {@link #handleLeaseRenewal}, for POST /leases/internal: how long a lease still lives, and
      * its keys when they are asked for.
      */
-    public CompletableFuture<byte[]> answerLeaseTime(byte[] request) {
-        return parts.leases.answerTimeToLive(request);
+    public CompletableFuture<byte[]> handleLeaseTimeToLive(byte[] request) {
+        return components.leases.handleTimeToLive(request);
     }
 
     /**
      * How long a lease still lives, empty when there is none (LE-10); as new as every change
      * acknowledged before the call, and not newer than this member's state afterwards. Ends with an
-     * {@link io.quorate.engine.state.EtcdException} when no leader answers in time: TIMEOUT,
+     * {@link io.quorate.engine.state.model.EtcdException} when no leader answers in time: TIMEOUT,
      * TIMEOUT_WAIT_APPLIED, NO_LEADER, LEADER_CHANGED or STOPPED. Any member may be asked; it asks
      * the leader (LE-11).
      */
-    public CompletableFuture<Optional<LeaseTime>> leaseTimeToLive(long id) {
-        return parts.leases.timeToLive(id);
+    public CompletableFuture<Optional<LeaseTimeToLive>> leaseTimeToLive(long id) {
+        return components.leases.timeToLive(id);
     }
 
     /** Ids of all leases; on the leader those that end first come first (LE-12). */
     public List<Long> leases() {
-        return parts.leases.ids();
+        return components.leases.ids();
     }
 
     /** The applied state, to read from. It is not to be changed by anybody but this node. */
     public StateMachine state() {
-        return parts.state;
+        return components.state;
     }
 
     /**
@@ -371,7 +392,7 @@ public final class Node implements AutoCloseable {
      * it may have no space yet to raise it for all.
      */
     public List<Alarm> alarms() {
-        return parts.disk.alarms();
+        return components.disk.alarms();
     }
 
     /**
@@ -379,12 +400,12 @@ public final class Node implements AutoCloseable {
      * reading them.
      */
     public KvHash hashKv(long revision) {
-        return parts.maintenance.hashKv(revision);
+        return components.maintenance.hashKv(revision);
     }
 
     /** The hash of the whole store, see {@link StateMachine#hash}. */
     public StoreHash hash() {
-        return parts.maintenance.hash();
+        return components.maintenance.hash();
     }
 
     /**
@@ -392,38 +413,38 @@ public final class Node implements AutoCloseable {
      * reads do not. An error of the storage stops the member.
      */
     public void defragment() {
-        parts.maintenance.defragment();
+        components.maintenance.defragment();
     }
 
     /**
      * Gets a page of another member's peer address, with this member's peer certificate. Blocks.
      *
-     * @param page with a slash in front
+     * @param path with a slash in front
      * @param timeout for the whole request
      * @throws IOException when there is no answer, or another than 200
      */
-    public byte[] askPeer(String url, String page, Duration timeout) throws IOException {
-        return parts.requests.send(
+    public byte[] getFromPeer(String url, String path, Duration timeout) throws IOException {
+        return components.peerClient.send(
                 url,
-                Request.of("GET", page, timeout)
+                Request.of("GET", path, timeout)
                         .withHeader("X-Etcd-Cluster-ID", Long.toHexString(clusterId())));
     }
 
     /** A picture of this replica. */
     public NodeStatus status() {
-        RaftLoop.View view = parts.raft.view();
+        RaftLoop.View view = components.raft.view();
         return new NodeStatus(
-                parts.identity.clusterId(),
-                parts.identity.memberId(),
+                components.identity.clusterId(),
+                components.identity.memberId(),
                 view.leader(),
                 view.term(),
                 view.commit(),
                 appliedIndex(),
                 isLearner(),
-                parts.state.sizeOnDisk(),
-                parts.state.sizeInUse(),
+                components.state.sizeOnDisk(),
+                components.state.sizeInUse(),
                 clusterVersion(),
-                parts.state.members());
+                components.state.members());
     }
 
     /** How long a member waits for a leader before it stands for election itself, at least. */
@@ -433,27 +454,27 @@ public final class Node implements AutoCloseable {
 
     /** Id of the cluster, unsigned. */
     public long clusterId() {
-        return parts.identity.clusterId();
+        return components.identity.clusterId();
     }
 
     /** Id of this member, unsigned. */
     public long memberId() {
-        return parts.identity.memberId();
+        return components.identity.memberId();
     }
 
     /** The raft term. */
     public long term() {
-        return parts.raft.view().term();
+        return components.raft.view().term();
     }
 
     /** Member id of the leader, 0 when there is none. */
     public long leader() {
-        return parts.raft.view().leader();
+        return components.raft.view().leader();
     }
 
     /** How long this member has known its leader; empty before the first. */
     public Optional<Duration> leaderAge() {
-        OptionalLong elected = parts.raft.leaderElected();
+        OptionalLong elected = components.raft.leaderChangedAt();
         return elected.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
@@ -461,28 +482,28 @@ public final class Node implements AutoCloseable {
     }
 
     /** What this member sent to extend the logs of others, and got to extend its own. */
-    public AppendStatistics appends() {
-        return parts.appends;
+    public AppendStatistics appendStatistics() {
+        return components.appendStatistics;
     }
 
     /** Whether this member is a learner, as far as it knows. */
     public boolean isLearner() {
-        return parts.raft.view().conf().learners().contains(parts.identity.memberId());
+        return components.raft.view().conf().learners().contains(components.identity.memberId());
     }
 
     /** Highest log index known to be committed. */
     public long committedIndex() {
-        return parts.raft.view().commit();
+        return components.raft.view().commit();
     }
 
     /** Highest log index whose effects reads see. */
     public long appliedIndex() {
-        return parts.apply.applied().index();
+        return components.apply.applied().index();
     }
 
     /** Proposals of this member that wait for their outcome. */
     public int pendingProposals() {
-        return parts.proposer.pending();
+        return components.proposer.pendingCount();
     }
 
     /**
@@ -491,15 +512,15 @@ public final class Node implements AutoCloseable {
      * before.
      */
     public CompletableFuture<Void> ready() {
-        return parts.publication.done();
+        return components.publisher.ready();
     }
 
     private String clusterVersion() {
-        return parts.state.clusterVersion().orElse("");
+        return components.state.clusterVersion().orElse("");
     }
 
     private String memberHex() {
-        return Long.toHexString(parts.identity.memberId());
+        return Long.toHexString(components.identity.memberId());
     }
 
     /**
@@ -507,30 +528,30 @@ public final class Node implements AutoCloseable {
      * backend reports through its environment. The listener hears of the first one only.
      */
     public void fail(Throwable cause) {
-        parts.shutdown.fail(cause);
+        components.shutdown.fail(cause);
     }
 
     /** Lets {@link #close} name no heir, and wait for none: for a member whose peers stop too. */
-    public void forgoHandover() {
-        handsOver = false;
+    public void skipLeadershipTransfer() {
+        transferLeadershipOnClose = false;
     }
 
     /**
      * The member has failed: nobody waits for an answer any more, and the loops end by themselves.
      */
     private void halt() {
-        releaseCallers();
-        parts.raft.post(Event.Signal.STOP);
-        parts.apply.stop();
+        failPendingRequests();
+        components.raft.post(RaftEvent.Signal.STOP);
+        components.apply.stop();
     }
 
-    private void releaseCallers() {
-        parts.proposer.close();
-        parts.authentication.close();
-        parts.publication.stop();
-        parts.leases.stop();
-        parts.renewals.close();
-        parts.requests.close();
+    private void failPendingRequests() {
+        components.proposer.close();
+        components.authentication.close();
+        components.publisher.stop();
+        components.leases.stop();
+        components.renewalClient.close();
+        components.peerClient.close();
     }
 
     /**
@@ -542,45 +563,47 @@ public final class Node implements AutoCloseable {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
-        if (handsOver && !parts.shutdown.hasBegun() && !parts.shutdown.isByRemoval()) {
-            parts.handover.onStop();
+        if (transferLeadershipOnClose
+                && !components.shutdown.isStopping()
+                && !components.shutdown.isRemoved()) {
+            components.leadershipTransfer.transferOnShutdown();
         }
-        parts.shutdown.begin();
-        chores.close();
-        headStart.ifPresent(HeadStart::close);
+        components.shutdown.begin();
+        periodicTasks.close();
+        tickAdvance.ifPresent(ElectionTickAdvance::close);
         ticks.close();
-        parts.peers.ifPresent(Peers::close);
-        releaseCallers();
+        components.peers.ifPresent(PeerManager::close);
+        failPendingRequests();
         lessorWorker.join();
-        parts.raft.stop();
+        components.raft.stop();
         raftWorker.join();
         // After the raft thread, which hands out the work.
-        parts.apply.stop();
+        components.apply.stop();
         applyWorker.join();
-        parts.state.close();
-        try (parts.store) {
-            parts.log.close();
+        components.state.close();
+        try (components.store) {
+            components.log.close();
         }
     }
 
     /** Closes log and store unless told to keep them. */
-    private static final class Closing implements AutoCloseable {
+    private static final class CloseGuard implements AutoCloseable {
         private final RaftLog log;
         private final StateStore store;
-        private boolean kept;
+        private boolean released;
 
-        private Closing(RaftLog log, StateStore store) {
+        private CloseGuard(RaftLog log, StateStore store) {
             this.log = log;
             this.store = store;
         }
 
-        private void keep() {
-            kept = true;
+        private void release() {
+            released = true;
         }
 
         @Override
         public void close() {
-            if (!kept) {
+            if (!released) {
                 try (store) {
                     log.close();
                 }

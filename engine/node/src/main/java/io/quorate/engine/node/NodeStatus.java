@@ -1,6 +1,6 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.state.Member;
+import io.quorate.engine.state.model.Member;
 
 import java.util.List;
 

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.NioFileIo;
-import io.quorate.spi.storage.tck.StorageTesting;
+import io.quorate.spi.storage.tck.TestStorageEnv;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,21 +36,24 @@ final class DefragmentationTest {
     private final CountDownLatch released = new CountDownLatch(1);
 
     // From the second one on, which has two tables to make one of.
-    private volatile boolean held;
+    private volatile boolean blockMerges;
 
     @TempDir Path directory;
 
     /** The disk is held in the middle of it: whatever waits for its end would wait for ever. */
     @Test
-    void putsAndReadsAreAnsweredWhileTheStateIsRewritten() throws Exception {
+    void servesPutsAndReadsDuringDefragmentation() throws Exception {
         var provider = new FileStorageProvider();
-        var log = provider.openLog(StorageTesting.env(part("log")));
-        var state = provider.openState(StorageTesting.env(part("state")).on(heldWhenMerging()));
+        var log = provider.openLog(TestStorageEnv.forDirectory(subdirectory("log")));
+        var state =
+                provider.openState(
+                        TestStorageEnv.forDirectory(subdirectory("state"))
+                                .withFileIo(mergeBlockingIo()));
         try (var member = new TestMember(TestMember.CONFIG, log, state).ready()) {
             for (int i = 0; i < KEYS; i++) await(member.put("k" + i, "older"));
             member.node.defragment();
             for (int i = 0; i < KEYS; i++) await(member.put("k" + i, "old"));
-            held = true;
+            blockMerges = true;
             var defragmentation = CompletableFuture.runAsync(member.node::defragment);
             rewriting.await();
             for (int i = 0; i < KEYS; i++) await(member.put("k" + i, "new"));
@@ -64,11 +67,11 @@ final class DefragmentationTest {
         }
     }
 
-    private Path part(String name) throws IOException {
+    private Path subdirectory(String name) throws IOException {
         return Files.createDirectories(directory.resolve(name));
     }
 
-    private FileIo heldWhenMerging() {
+    private FileIo mergeBlockingIo() {
         FileIo disk = new NioFileIo();
         return proxy(
                 FileIo.class,
@@ -77,37 +80,38 @@ final class DefragmentationTest {
                     return result instanceof FileIo.Channel file
                             ? proxy(
                                     FileIo.Channel.class,
-                                    (call, what) -> {
-                                        hold(call);
-                                        return invoke(call, file, what);
+                                    (call, callArguments) -> {
+                                        blockIfMerging(call);
+                                        return invoke(call, file, callArguments);
                                     })
                             : result;
                 });
     }
 
-    private void hold(Method call) throws InterruptedException {
+    private void blockIfMerging(Method call) throws InterruptedException {
         boolean merges = Thread.currentThread().getName().equals("quorate-state-merge");
-        if (held && merges && call.getName().equals("write")) {
+        if (blockMerges && merges && call.getName().equals("write")) {
             rewriting.countDown();
             released.await();
         }
     }
 
-    private interface Call {
-        Object answer(Method method, Object[] arguments) throws Throwable;
+    private interface Interceptor {
+        Object intercept(Method method, Object[] arguments) throws Throwable;
     }
 
-    private static <T> T proxy(Class<T> type, Call call) {
+    private static <T> T proxy(Class<T> type, Interceptor call) {
         return type.cast(
                 Proxy.newProxyInstance(
                         type.getClassLoader(),
                         new Class<?>[] {type},
-                        (self, method, arguments) -> call.answer(method, arguments)));
+                        (self, method, arguments) -> call.intercept(method, arguments)));
     }
 
-    private static Object invoke(Method method, Object on, Object[] arguments) throws Throwable {
+    private static Object invoke(Method method, Object target, Object[] arguments)
+            throws Throwable {
         try {
-            return method.invoke(on, arguments);
+            return method.invoke(target, arguments);
         } catch (InvocationTargetException e) {
             throw e.getCause();
         }

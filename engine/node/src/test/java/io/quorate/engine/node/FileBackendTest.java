@@ -8,8 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.backend.file.FileStorageProvider;
-import io.quorate.engine.state.Command;
-import io.quorate.engine.state.Result;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
 import io.quorate.spi.storage.RaftLog;
 
 import org.junit.jupiter.api.Test;
@@ -33,7 +34,7 @@ class FileBackendTest {
     @TempDir private Path directory;
 
     @Test
-    void aRestartFindsWhatWasAcknowledged() throws IOException {
+    void acknowledgedWritesSurviveRestart() throws IOException {
         long applied;
         try (var first = start(TestMember.CONFIG).ready()) {
             List<CompletableFuture<Result>> writes = new ArrayList<>();
@@ -53,14 +54,14 @@ class FileBackendTest {
     }
 
     @Test
-    void aMemberThatIsKilledFindsWhatWasAcknowledged() throws IOException {
+    void acknowledgedWritesSurviveKill() throws IOException {
         var random = new Random(7);
         int written = 0;
-        for (int life = 0; life < 8; life++) {
+        for (int run = 0; run < 8; run++) {
             NodeConfig config = TestMember.checkpointEvery(50, 10);
             var member = start(config).ready();
             for (int i = 0; i < written; i++) {
-                assertEquals("v" + i, text(member.get("k" + i).value()), "life " + life);
+                assertEquals("v" + i, text(member.get("k" + i).value()), "life " + run);
             }
             int target = written + random.nextInt(200);
             while (written < target) {
@@ -79,7 +80,7 @@ class FileBackendTest {
     }
 
     @Test
-    void endlessWritesKeepTheDiskBounded() throws IOException {
+    void logSizeStaysBoundedUnderContinuousWrites() throws IOException {
         String value = "x".repeat(10_000);
         long bound = 24 << 20;
         int entries = 1_500;
@@ -113,14 +114,15 @@ class FileBackendTest {
     }
 
     private TestMember start(NodeConfig config, RaftLog log) throws IOException {
-        return new TestMember(config, log, provider.openState(TestStorage.env(part("state"))));
+        return new TestMember(
+                config, log, provider.openState(TestStorage.env(subdirectory("state"))));
     }
 
     private RaftLog openLog() throws IOException {
-        return provider.openLog(TestStorage.env(part("log"), SMALL_SEGMENTS));
+        return provider.openLog(TestStorage.env(subdirectory("log"), SMALL_SEGMENTS));
     }
 
-    private Path part(String name) throws IOException {
+    private Path subdirectory(String name) throws IOException {
         return Files.createDirectories(directory.resolve(name));
     }
 }

@@ -6,7 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.engine.node.TestCluster.Replica;
-import io.quorate.engine.state.Member;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageProvider;
 
 import org.junit.jupiter.api.Tag;
@@ -27,7 +28,7 @@ final class ForceNewClusterTest {
     @Test
     @Tag("RC-11")
     @Tag("FL-101")
-    void lastMemberGoesOnAloneWithItsData() {
+    void survivorContinuesAloneWithItsData() {
         try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
             List.of("a", "b", "c").forEach(n -> cluster.start(n, files, directory.resolve(n)));
             cluster.awaitReady();
@@ -37,21 +38,21 @@ final class ForceNewClusterTest {
             long clusterId = survivor.node.clusterId();
             List.copyOf(cluster.replicas.values()).forEach(Replica::close);
 
-            Replica alone = cluster.startForced("b", files, directory.resolve("b"));
-            await(alone.node.ready());
-            assertEquals("value", alone.get("key"));
-            assertEquals(id, alone.id());
-            assertEquals(clusterId, alone.node.clusterId());
+            Replica forced = cluster.startForced("b", files, directory.resolve("b"));
+            await(forced.node.ready());
+            assertEquals("value", forced.get("key"));
+            assertEquals(id, forced.id());
+            assertEquals(clusterId, forced.node.clusterId());
             assertEquals(
-                    List.of(id), alone.node.state().members().stream().map(Member::id).toList());
-            await(alone.put("key", "other"));
-            alone.close();
+                    List.of(id), forced.node.state().members().stream().map(Member::id).toList());
+            await(forced.put("key", "other"));
+            forced.close();
 
             // Without the flag it stays so, and with it once more too.
-            Replica again = cluster.start("b", files, directory.resolve("b"));
-            await(again.node.ready());
-            assertEquals("other", again.get("key"));
-            again.close();
+            Replica restarted = cluster.start("b", files, directory.resolve("b"));
+            await(restarted.node.ready());
+            assertEquals("other", restarted.get("key"));
+            restarted.close();
             Replica forcedAgain = cluster.startForced("b", files, directory.resolve("b"));
             await(forcedAgain.node.ready());
             assertEquals("other", forcedAgain.get("key"));
@@ -66,7 +67,7 @@ final class ForceNewClusterTest {
 
     @Test
     @Tag("RC-11")
-    void writesThatNobodyElseHasStay() {
+    void keepsUncommittedWrites() {
         try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
             List.of("a", "b", "c").forEach(n -> cluster.start(n, files, directory.resolve(n)));
             cluster.awaitReady();
@@ -80,11 +81,11 @@ final class ForceNewClusterTest {
             // Stopped like this it has no chance to hand over.
             leader.node.fail(new AssertionError("killed"));
             List.copyOf(cluster.replicas.values()).forEach(Replica::close);
-            Replica alone = cluster.startForced(name, files, directory.resolve(name));
-            await(alone.node.ready());
-            assertEquals("value", alone.get("key"));
-            assertEquals("value", alone.get("late"));
-            assertEquals(1, alone.node.state().members().size());
+            Replica forced = cluster.startForced(name, files, directory.resolve(name));
+            await(forced.node.ready());
+            assertEquals("value", forced.get("key"));
+            assertEquals("value", forced.get("late"));
+            assertEquals(1, forced.node.state().members().size());
         }
     }
 }

@@ -7,10 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.node.TestCluster.Replica;
-import io.quorate.engine.state.Command;
-import io.quorate.engine.state.EtcdException;
-import io.quorate.engine.state.Member;
+import io.quorate.engine.node.apply.LogReplayer;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageException;
 
 import org.junit.jupiter.api.Test;
@@ -46,7 +49,7 @@ final class LaggingStateTest {
             Member added = leader.add("http://member:300", true);
             await(leader.put("key", "after"));
             var running =
-                    new RunningCluster(leader.node.clusterId(), leader.node.state().members());
+                    new ExistingCluster(leader.node.clusterId(), leader.node.state().members());
             var log = new SimulatedLog();
             try (Replica learner =
                     cluster.startAdded(added, log, new SimulatedStore(), Optional.of(running))) {
@@ -65,7 +68,7 @@ final class LaggingStateTest {
     }
 
     @Test
-    void survivorOfAPairRestartsAloneAfterTheOtherWasRemoved() {
+    void lastOfTwoMembersRestartsAloneAfterRemoval() {
         try (TestCluster cluster = TestCluster.unstarted(2, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
             for (String name : List.of("a", "b")) {
                 cluster.start(name, new SimulatedLog(), new SimulatedStore());
@@ -106,7 +109,7 @@ final class LaggingStateTest {
                                                 List.of("http://member:7"),
                                                 List.of(),
                                                 false))));
-                first.node.forgoHandover();
+                first.node.skipLeadershipTransfer();
             }
             for (long index = 0; index <= log.lastIndex(); index++) {
                 SimulatedLog copy = log.crash(DURABLE_ONLY);
@@ -120,9 +123,9 @@ final class LaggingStateTest {
     }
 
     @Test
-    void foreignStateAheadOfTheLogIsRejectedAndTheLogIsKept() {
-        var foreign = new SimulatedStore();
-        try (var member = new TestMember(new SimulatedLog(), foreign).ready()) {
+    void stateOfAnotherMemberIsRejectedWithoutResettingLog() {
+        var otherMembersState = new SimulatedStore();
+        try (var member = new TestMember(new SimulatedLog(), otherMembersState).ready()) {
             for (int i = 0; i < 10; i++) await(member.put("key", "value"));
         }
         NodeConfig config = TestMember.named("x", Map.of("x", List.of("http://x:1")), "t");
@@ -130,20 +133,22 @@ final class LaggingStateTest {
         try (var member = new TestMember(config, log, new SimulatedStore()).ready()) {
             await(member.put("key", "value"));
         }
-        SimulatedLog own = log.crash(DURABLE_ONLY);
+        SimulatedLog ownLog = log.crash(DURABLE_ONLY);
         var rejection =
                 assertThrows(
-                        StorageException.Corruption.class,
-                        () -> new TestMember(config, own, foreign.crash(DURABLE_ONLY)));
+                        StorageException.CorruptionException.class,
+                        () ->
+                                new TestMember(
+                                        config, ownLog, otherMembersState.crash(DURABLE_ONLY)));
         assertTrue(rejection.getMessage().contains("is no member"), rejection.getMessage());
-        assertEquals(0, own.crash(DURABLE_ONLY).baseIndex());
+        assertEquals(0, ownLog.crash(DURABLE_ONLY).baseIndex());
     }
 
     /** Returns a state store that has applied the log up to and including an index. */
     private static SimulatedStore stateAt(SimulatedLog log, long index) {
         var store = new SimulatedStore();
         try (StateMachine state = StateMachine.open(store)) {
-            Replay.run(log, index, state, command -> true);
+            LogReplayer.replay(log, index, state, command -> true);
         }
         return store;
     }

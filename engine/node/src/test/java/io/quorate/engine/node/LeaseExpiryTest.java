@@ -2,17 +2,19 @@ package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
-import static io.quorate.engine.node.TestMember.refusal;
+import static io.quorate.engine.node.TestMember.errorOf;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.state.Command;
-import io.quorate.engine.state.EtcdError;
-import io.quorate.engine.state.Lease;
-import io.quorate.engine.state.Result;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.lease.LeaseTimeToLive;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.lease.Lease;
+import io.quorate.engine.state.model.EtcdError;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -30,13 +32,13 @@ import java.util.random.RandomGenerator;
 
 /** Leases of a single member whose clock the test moves. */
 class LeaseExpiryTest {
-    private static final Duration ELECTION = Duration.ofSeconds(1);
-    private static final RandomGenerator NOTHING_MORE = () -> 0;
-    private static final Duration ROUND = Duration.ofMillis(500);
+    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
+    private static final RandomGenerator DURABLE_ONLY = () -> 0;
+    private static final Duration SCAN_INTERVAL = Duration.ofMillis(500);
 
     private SimulatedLog log = new SimulatedLog();
     private SimulatedStore store = new SimulatedStore();
-    private TestMember member = counting(new TestMember(log, store));
+    private TestMember member = awaitLessor(new TestMember(log, store));
 
     @AfterEach
     void stop() {
@@ -49,9 +51,9 @@ class LeaseExpiryTest {
     @Test
     @Tag("LE-02")
     @Tag("LE-04")
-    void theMemberPicksAnIdAndRaisesTheTtlToOneAndAHalfElections() {
-        for (long asked : new long[] {1, 0, -5}) {
-            Result.LeaseGrant granted = grant(0, asked);
+    void grantGeneratesIdAndEnforcesMinimumTtl() {
+        for (long requestedTtl : new long[] {1, 0, -5}) {
+            Result.LeaseGrant granted = grant(0, requestedTtl);
             assertTrue(granted.id() > 0);
             assertEquals(2, granted.ttl());
         }
@@ -62,32 +64,34 @@ class LeaseExpiryTest {
     @Test
     @Tag("SE-70")
     @Tag("SE-71")
-    void aLeaseThatIsNotRenewedIsRevokedThroughTheLog() {
+    void expiredLeaseIsRevokedThroughTheLog() {
         grant(7, 10);
         put("k", 7);
         long before = member.node.committedIndex();
-        member.pass(Duration.ofMillis(9_900));
-        await(member.node.linearizablePoint());
+        member.advanceClock(Duration.ofMillis(9_900));
+        await(member.node.readBarrier());
         assertTrue(member.node.state().lease(7).isPresent());
-        member.pass(ROUND);
+        member.advanceClock(SCAN_INTERVAL);
         until(() -> member.node.state().lease(7).isEmpty());
         assertEquals(null, member.get("k"));
         assertTrue(member.node.committedIndex() > before);
-        until(() -> metric("etcd_debugging_server_lease_expired_total 1"));
+        until(() -> hasMetricLine("etcd_debugging_server_lease_expired_total 1"));
     }
 
     @Test
     @Tag("LE-07")
     @Tag("LE-10")
     @Tag("SE-82")
-    void aRenewalBeginsTheTtlAnewAndTheRestIsRoundedDown() {
+    void renewalResetsTtlAndRemainingTtlIsRoundedDown() {
         grant(7, 10);
-        member.pass(Duration.ofMillis(6_300));
-        assertEquals(Optional.of(new LeaseTime(7, 10, 3)), await(member.node.leaseTimeToLive(7)));
+        member.advanceClock(Duration.ofMillis(6_300));
+        assertEquals(
+                Optional.of(new LeaseTimeToLive(7, 10, 3)), await(member.node.leaseTimeToLive(7)));
         assertEquals(10, await(member.node.renewLease(7)));
-        assertEquals(Optional.of(new LeaseTime(7, 10, 10)), await(member.node.leaseTimeToLive(7)));
-        member.pass(Duration.ofMillis(9_900));
-        await(member.node.linearizablePoint());
+        assertEquals(
+                Optional.of(new LeaseTimeToLive(7, 10, 10)), await(member.node.leaseTimeToLive(7)));
+        member.advanceClock(Duration.ofMillis(9_900));
+        await(member.node.readBarrier());
         assertTrue(member.node.state().lease(7).isPresent());
         assertEquals(0, await(member.node.renewLease(8)));
         assertEquals(Optional.empty(), await(member.node.leaseTimeToLive(8)));
@@ -95,13 +99,14 @@ class LeaseExpiryTest {
 
     @Test
     @Tag("SE-76")
-    void aRenewalThatComesTooLateWaitsForTheEndAndGetsNothing() {
+    void lateRenewalWaitsForRevokeAndReturnsZero() {
         grant(7, 10);
-        log.hold();
-        member.pass(Duration.ofSeconds(11));
+        log.stall();
+        member.advanceClock(Duration.ofSeconds(11));
         CompletableFuture<Long> late = member.node.renewLease(7);
         assertFalse(late.isDone());
-        assertEquals(Optional.of(new LeaseTime(7, 10, 0)), await(member.node.leaseTimeToLive(7)));
+        assertEquals(
+                Optional.of(new LeaseTimeToLive(7, 10, 0)), await(member.node.leaseTimeToLive(7)));
         log.release();
         assertEquals(0, await(late));
     }
@@ -111,8 +116,8 @@ class LeaseExpiryTest {
         grant(7, 10);
         grant(8, 60);
         byte[] request = ByteBuffer.allocate(16).putLong(7).putLong(8).array();
-        log.hold();
-        member.pass(Duration.ofSeconds(11));
+        log.stall();
+        member.advanceClock(Duration.ofSeconds(11));
         ByteBuffer ttls = ByteBuffer.wrap(await(member.node.renewLeaseBatch(request)));
         assertEquals(List.of(-1L, 60L), List.of(ttls.getLong(), ttls.getLong()));
         log.release();
@@ -126,12 +131,13 @@ class LeaseExpiryTest {
     @Tag("SE-72")
     @Tag("SE-73")
     @Tag("SE-75")
-    void aNewLeaderGivesTheWholeTtlAndTheTimeOfAnElection() {
+    void newLeaderGrantsFullTtlPlusElectionTimeout() {
         grant(7, 10);
-        member.pass(Duration.ofSeconds(9));
+        member.advanceClock(Duration.ofSeconds(9));
         restart(TestMember.CONFIG);
-        assertEquals(Optional.of(new LeaseTime(7, 10, 11)), await(member.node.leaseTimeToLive(7)));
-        member.pass(Duration.ofSeconds(10).plus(ELECTION));
+        assertEquals(
+                Optional.of(new LeaseTimeToLive(7, 10, 11)), await(member.node.leaseTimeToLive(7)));
+        member.advanceClock(Duration.ofSeconds(10).plus(ELECTION_TIMEOUT));
         until(() -> member.node.state().lease(7).isEmpty());
     }
 
@@ -139,55 +145,57 @@ class LeaseExpiryTest {
     @Tag("SE-74")
     @Tag("LE-15")
     @Tag("T13")
-    void aCheckpointKeepsWhatWasLeftAndARenewalForgetsIt() {
-        restart(checkpoints());
+    void checkpointPreservesRemainingTtlUntilRenewal() {
+        restart(configWithCheckpoints());
         grant(7, 1000);
-        member.pass(Duration.ofSeconds(400));
+        member.advanceClock(Duration.ofSeconds(400));
         until(() -> member.node.state().lease(7).equals(Optional.of(new Lease(7, 1000, 600))));
-        restart(checkpoints());
+        restart(configWithCheckpoints());
         assertEquals(
-                Optional.of(new LeaseTime(7, 1000, 601)), await(member.node.leaseTimeToLive(7)));
+                Optional.of(new LeaseTimeToLive(7, 1000, 601)),
+                await(member.node.leaseTimeToLive(7)));
         assertEquals(1000, await(member.node.renewLease(7)));
         assertEquals(Optional.of(new Lease(7, 1000, 0)), member.node.state().lease(7));
-        restart(checkpoints());
+        restart(configWithCheckpoints());
         assertEquals(
-                Optional.of(new LeaseTime(7, 1000, 1001)), await(member.node.leaseTimeToLive(7)));
+                Optional.of(new LeaseTimeToLive(7, 1000, 1001)),
+                await(member.node.leaseTimeToLive(7)));
     }
 
     @Test
     @Tag("SE-73")
-    void withoutTheGateNothingIsCheckpointed() {
+    void noCheckpointsWithoutFeatureGate() {
         grant(7, 1000);
-        member.pass(Duration.ofSeconds(400));
-        member.pass(ROUND);
-        await(member.node.linearizablePoint());
+        member.advanceClock(Duration.ofSeconds(400));
+        member.advanceClock(SCAN_INTERVAL);
+        await(member.node.readBarrier());
         assertEquals(Optional.of(new Lease(7, 1000, 0)), member.node.state().lease(7));
     }
 
     @Test
     @Tag("T13")
-    void whatIsProposedForOneTermIsNotProposedInAnother() {
+    void termBoundProposalIsRejectedInOtherTerms() {
         grant(7, 10);
         long term = member.node.term();
         var revoke = new Command.LeaseRevoke(7);
-        assertEquals(EtcdError.NOT_LEADER, refusal(member.node.propose(revoke, term - 1)));
-        assertEquals(EtcdError.NOT_LEADER, refusal(member.node.propose(revoke, term + 1)));
+        assertEquals(EtcdError.NOT_LEADER, errorOf(member.node.propose(revoke, term - 1)));
+        assertEquals(EtcdError.NOT_LEADER, errorOf(member.node.propose(revoke, term + 1)));
         assertTrue(member.node.state().lease(7).isPresent());
         await(member.node.propose(revoke, term));
     }
 
     @Test
     @Tag("LE-12")
-    void leasesAreListedByTheTimeTheyHaveLeft() {
+    void leasesAreListedByRemainingTtl() {
         grant(1, 30);
         grant(2, 10);
         grant(3, 20);
         assertEquals(List.of(2L, 3L, 1L), member.node.leases());
-        member.pass(Duration.ofSeconds(5));
+        member.advanceClock(Duration.ofSeconds(5));
         await(member.node.renewLease(2));
         assertEquals(List.of(2L, 3L, 1L), member.node.leases());
         await(member.node.renewLease(1));
-        member.pass(Duration.ofSeconds(9));
+        member.advanceClock(Duration.ofSeconds(9));
         await(member.node.renewLease(2));
         assertEquals(List.of(3L, 2L, 1L), member.node.leases());
     }
@@ -195,25 +203,25 @@ class LeaseExpiryTest {
     @Test
     @Tag("SE-71")
     @Tag("T27")
-    void leasesThatEndTogetherAreRevokedInBoundedRounds() {
+    void simultaneousExpiriesAreRevokedInBoundedBatches() {
         int leases = 1200;
         List<CompletableFuture<Result>> grants = new ArrayList<>();
         for (int id = 1; id <= leases; id++) {
             grants.add(member.node.grantLease(id, 10));
         }
         grants.forEach(TestMember::await);
-        member.pass(Duration.ofSeconds(10));
+        member.advanceClock(Duration.ofSeconds(10));
         // The clock stands still meanwhile: a round more would end more of them.
         TestCluster.until(() -> member.node.state().leases().size() == leases - 500);
-        member.pass(ROUND);
+        member.advanceClock(SCAN_INTERVAL);
         TestCluster.until(() -> member.node.state().leases().size() == leases - 1000);
-        member.pass(ROUND);
+        member.advanceClock(SCAN_INTERVAL);
         until(() -> member.node.state().leases().isEmpty());
     }
 
     @Test
     @Tag("SE-72")
-    void aNewLeaderSpreadsManyEndsOverTime() {
+    void newLeaderSpreadsExpiriesOverTime() {
         int leases = 3000;
         List<CompletableFuture<Result>> grants = new ArrayList<>();
         for (int id = 1; id <= leases; id++) {
@@ -223,7 +231,7 @@ class LeaseExpiryTest {
         restart(TestMember.CONFIG);
         long[] bySecond = new long[20];
         for (int id = 1; id <= leases; id++) {
-            bySecond[(int) await(member.node.leaseTimeToLive(id)).orElseThrow().left()]++;
+            bySecond[(int) await(member.node.leaseTimeToLive(id)).orElseThrow().remainingTtl()]++;
         }
         assertEquals(750, bySecond[11]);
         assertEquals(750, bySecond[12]);
@@ -234,11 +242,11 @@ class LeaseExpiryTest {
     @Test
     @Tag("SE-24")
     @Tag("SE-77")
-    void aSlowMemberRefusesLeaseCallsAfterASecond() {
+    void leaseRequestsTimeOutAfterOneSecondOfSlowApply() {
         grant(7, 10);
         long before = slowReads(); // a round of the start may have been one
-        store.hold();
-        var behind = member.put("k", "v");
+        store.stall();
+        var blockedWrite = member.put("k", "v");
         while (member.node.committedIndex() == member.node.appliedIndex()) {
             Thread.onSpinWait();
         }
@@ -246,80 +254,80 @@ class LeaseExpiryTest {
         untilSlowReads(before + 1);
         var renewal = member.node.renewLease(8);
         untilSlowReads(before + 2);
-        CompletableFuture<Void> read = member.node.linearizablePoint();
+        CompletableFuture<Void> read = member.node.readBarrier();
         untilSlowReads(before + 3);
         assertEquals(10, await(member.node.renewLease(7)), "one that is there needs no agreement");
         assertFalse(time.isDone() || renewal.isDone());
-        member.pass(Duration.ofSeconds(1));
-        assertEquals(EtcdError.TIMEOUT_WAIT_APPLIED, refusal(time));
-        assertEquals(EtcdError.TIMEOUT_WAIT_APPLIED, refusal(renewal));
+        member.advanceClock(Duration.ofSeconds(1));
+        assertEquals(EtcdError.TIMEOUT_WAIT_APPLIED, errorOf(time));
+        assertEquals(EtcdError.TIMEOUT_WAIT_APPLIED, errorOf(renewal));
         assertFalse(read.isDone(), "others wait as long as a request may take");
         store.release();
         await(read);
-        await(behind);
+        await(blockedWrite);
         assertEquals(0, await(member.node.renewLease(8)));
     }
 
     @Test
-    void aRenewalOfAMemberThatStopsIsToldSo() {
+    void renewalFailsWithStoppedOnShutdown() {
         grant(7, 10);
-        log.hold();
-        member.pass(Duration.ofSeconds(11));
+        log.stall();
+        member.advanceClock(Duration.ofSeconds(11));
         CompletableFuture<Long> late = member.node.renewLease(7);
         log.release();
         member.close();
         // Either the revoke went through before the end, or the end was first.
         if (late.isCompletedExceptionally()) {
-            assertEquals(EtcdError.STOPPED, refusal(late));
+            assertEquals(EtcdError.STOPPED, errorOf(late));
         } else {
             assertEquals(0, await(late));
         }
-        assertEquals(EtcdError.STOPPED, refusal(member.node.renewLease(7)));
-        assertEquals(EtcdError.STOPPED, refusal(member.node.leaseTimeToLive(7)));
+        assertEquals(EtcdError.STOPPED, errorOf(member.node.renewLease(7)));
+        assertEquals(EtcdError.STOPPED, errorOf(member.node.leaseTimeToLive(7)));
     }
 
     @Test
     @Tag("ME-32")
-    void leasesAreCounted() {
+    void updatesLeaseMetrics() {
         grant(7, 10);
         grant(8, 10);
         await(member.node.renewLease(7));
         await(member.node.propose(new Command.LeaseRevoke(8)));
-        assertTrue(metric("etcd_debugging_lease_granted_total 2"));
-        assertTrue(metric("etcd_debugging_lease_renewed_total 1"));
-        assertTrue(metric("etcd_debugging_lease_revoked_total 1"));
-        assertTrue(metric("etcd_debugging_server_lease_expired_total 0"));
-        assertTrue(metric("etcd_debugging_lease_ttl_total_bucket{le=\"8\"} 0"));
-        assertTrue(metric("etcd_debugging_lease_ttl_total_bucket{le=\"16\"} 2"));
+        assertTrue(hasMetricLine("etcd_debugging_lease_granted_total 2"));
+        assertTrue(hasMetricLine("etcd_debugging_lease_renewed_total 1"));
+        assertTrue(hasMetricLine("etcd_debugging_lease_revoked_total 1"));
+        assertTrue(hasMetricLine("etcd_debugging_server_lease_expired_total 0"));
+        assertTrue(hasMetricLine("etcd_debugging_lease_ttl_total_bucket{le=\"8\"} 0"));
+        assertTrue(hasMetricLine("etcd_debugging_lease_ttl_total_bucket{le=\"16\"} 2"));
     }
 
     private void restart(NodeConfig config) {
         member.close();
-        log = log.crash(NOTHING_MORE);
-        store = store.crash(NOTHING_MORE);
-        member = counting(new TestMember(config, log, store));
+        log = log.crash(DURABLE_ONLY);
+        store = store.crash(DURABLE_ONLY);
+        member = awaitLessor(new TestMember(config, log, store));
     }
 
     /**
      * Waits until the leader counts the time. Before that a grant is answered too, but what passes
      * then is not taken from its lease.
      */
-    private static TestMember counting(TestMember member) {
+    private static TestMember awaitLessor(TestMember member) {
         await(member.ready().node.leaseTimeToLive(1));
         return member;
     }
 
-    private static NodeConfig checkpoints() {
+    private static NodeConfig configWithCheckpoints() {
         NodeConfig base = TestMember.CONFIG;
         return new NodeConfig(
                 base.name(),
                 base.clientUrls(),
                 base.peerUrls(),
                 base.initialCluster(),
-                base.token(),
+                base.clusterToken(),
                 base.snapshotCount(),
                 base.catchUpEntries(),
-                base.logBytesMax(),
+                base.maxLogBytes(),
                 base.tick(),
                 base.electionTicks(),
                 base.maxRequestBytes(),
@@ -337,15 +345,15 @@ class LeaseExpiryTest {
                         new Command.Put(bytes(key), bytes("v"), lease, false, false, false)));
     }
 
-    private boolean metric(String line) {
+    private boolean hasMetricLine(String line) {
         return member.metricsText().lines().anyMatch(line::equals);
     }
 
     /** Waits while the clock stands still. */
     private void untilSlowReads(long count) {
-        long giveUp = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (slowReads() < count) {
-            assertTrue(System.nanoTime() < giveUp, "it never came to be");
+            assertTrue(System.nanoTime() < deadline, "it never came to be");
             Thread.onSpinWait();
         }
     }
@@ -367,13 +375,13 @@ class LeaseExpiryTest {
      */
     private void until(BooleanSupplier condition) {
         long start = System.nanoTime();
-        long patience = start + TimeUnit.SECONDS.toNanos(2);
+        long nextAdvance = start + TimeUnit.SECONDS.toNanos(2);
         while (!condition.getAsBoolean()) {
             long now = System.nanoTime();
             assertTrue(now - start < TimeUnit.SECONDS.toNanos(60), "it never came to be");
-            if (now - patience > 0) {
-                member.pass(ROUND);
-                patience = now + TimeUnit.SECONDS.toNanos(2);
+            if (now - nextAdvance > 0) {
+                member.advanceClock(SCAN_INTERVAL);
+                nextAdvance = now + TimeUnit.SECONDS.toNanos(2);
             }
             Thread.onSpinWait();
         }

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.state.Command;
-import io.quorate.engine.state.Result;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,20 +28,20 @@ class LeaseLoadTest {
     private static final int LEASES = Integer.getInteger("quorate.node.leases", 5_000);
     private static final int KEYS = Integer.getInteger("quorate.node.leaseKeys", 10_000);
     private static final int IN_FLIGHT = 1000;
-    private static final long HUGE = Long.MAX_VALUE;
+    private static final long LARGE_LEASE_ID = Long.MAX_VALUE;
 
     @Test
     @Tag("T27")
-    void manyLeasesAndOneOfManyKeysEndWhileOthersWork() {
+    void massExpiryDoesNotBlockOtherWrites() {
         try (var member = new TestMember(new SimulatedLog(), new SimulatedStore()).ready()) {
             Deque<CompletableFuture<?>> sent = new ArrayDeque<>();
             for (int id = 1; id <= LEASES; id++) {
                 send(sent, member.node.grantLease(id, 10));
                 send(sent, put(member, "small-" + id, id));
             }
-            await(member.node.grantLease(HUGE, 10));
+            await(member.node.grantLease(LARGE_LEASE_ID, 10));
             for (int i = 0; i < KEYS; i++) {
-                send(sent, put(member, "huge-" + i, HUGE));
+                send(sent, put(member, "huge-" + i, LARGE_LEASE_ID));
             }
             sent.forEach(TestMember::await);
 
@@ -51,18 +51,18 @@ class LeaseLoadTest {
             }
             report("%d renewals", LEASES, System.nanoTime() - renewed);
 
-            member.pass(Duration.ofSeconds(10));
-            long ending = System.nanoTime();
+            member.advanceClock(Duration.ofSeconds(10));
+            long expiryStart = System.nanoTime();
             long longest = 0;
-            long end = ending + TimeUnit.MINUTES.toNanos(5);
+            long end = expiryStart + TimeUnit.MINUTES.toNanos(5);
             while (!member.node.state().leases().isEmpty()) {
                 assertTrue(System.nanoTime() - end < 0, "leases left");
                 long start = System.nanoTime();
                 await(put(member, "other", 0));
                 longest = Math.max(longest, System.nanoTime() - start);
-                member.pass(Duration.ofMillis(500));
+                member.advanceClock(Duration.ofMillis(500));
             }
-            report("all %d leases ended", LEASES + 1, System.nanoTime() - ending);
+            report("all %d leases ended", LEASES + 1, System.nanoTime() - expiryStart);
             report("longest put meanwhile, of one after the other%s", "", longest);
             assertEquals(1, member.all().count());
             assertFalse(member.failure.isDone(), "the member failed");
@@ -82,7 +82,7 @@ class LeaseLoadTest {
         }
     }
 
-    private static void report(String what, Object count, long nanos) {
-        System.out.printf("%s: %d ms%n", what.formatted(count), nanos / 1_000_000);
+    private static void report(String format, Object count, long nanos) {
+        System.out.printf("%s: %d ms%n", format.formatted(count), nanos / 1_000_000);
     }
 }

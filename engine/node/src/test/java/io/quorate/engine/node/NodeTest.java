@@ -1,7 +1,7 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
-import static io.quorate.engine.node.TestMember.refusal;
+import static io.quorate.engine.node.TestMember.errorOf;
 import static io.quorate.engine.node.TestMember.text;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -11,10 +11,11 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.state.Command;
-import io.quorate.engine.state.EtcdError;
-import io.quorate.engine.state.Member;
-import io.quorate.engine.state.Result;
+import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageException;
 
 import org.junit.jupiter.api.AfterEach;
@@ -42,7 +43,7 @@ class NodeTest {
     @Test
     @Tag("CS-05")
     @Tag("ID-04")
-    void aNewMemberElectsItselfPublishesItselfAndSetsTheClusterVersion() {
+    void newMemberElectsItselfPublishesAndSetsClusterVersion() {
         member.ready();
         // A read after a write: the version was proposed before the write.
         await(member.put("k", "v"));
@@ -66,7 +67,7 @@ class NodeTest {
     }
 
     @Test
-    void aWriteIsSeenByWhoeverHasItsAnswer() {
+    void acknowledgedWriteIsVisibleLocally() {
         member.ready();
         var result = assertInstanceOf(Result.Put.class, await(member.put("k", "v")));
         assertEquals(2, result.revision());
@@ -77,56 +78,56 @@ class NodeTest {
     }
 
     @Test
-    void anAnswerDoesNotWaitForRaftUnlessTheMembersChanged() {
+    void onlyMembershipChangesNotifyRaftBeforeCompleting() {
         member.ready();
-        assertEquals(1, notHeardByRaft(TestMember.putCommand("k", "v")));
+        assertEquals(1, raftAppliedLag(TestMember.putCommand("k", "v")));
         List<String> urls = List.of("http://localhost:2380");
-        assertEquals(0, notHeardByRaft(new Command.MemberUpdate(member.node.memberId(), urls)));
+        assertEquals(0, raftAppliedLag(new Command.MemberUpdate(member.node.memberId(), urls)));
     }
 
     /** How many applied entries raft does not know of when the caller gets the answer. */
-    private long notHeardByRaft(Command command) {
-        log.hold();
+    private long raftAppliedLag(Command command) {
+        log.stall();
         // Looked at by the thread that answers.
-        CompletableFuture<Long> unheard =
+        CompletableFuture<Long> lag =
                 member.node
                         .propose(command)
                         .thenApply(done ->
                                 member.node.appliedIndex()
-                                        - member.node.inspect().join().applied());
+                                        - member.node.raftStatus().join().applied());
         log.release();
-        return await(unheard);
+        return await(lag);
     }
 
     @Test
-    void whatApplyRefusesReachesTheCallerAndChangesNothing() {
+    void rejectedCommandFailsWithoutEffect() {
         member.ready();
         assertEquals(
                 EtcdError.FUTURE_REVISION,
-                refusal(member.node.propose(new Command.Compact(100, false))));
+                errorOf(member.node.propose(new Command.Compact(100, false))));
         assertEquals(1, member.node.state().revision());
         await(member.put("k", "v"));
     }
 
     @Test
     @Tag("KV-41")
-    void aPhysicalCompactionIsAnsweredWhenTheRowsAreGone() {
+    void physicalCompactionCompletesAfterRecordsAreDeleted() {
         member.ready();
         for (int i = 0; i < 2_500; i++) {
             member.put("k", "v" + i);
         }
         long revision = await(member.put("k", "last")).revision();
         await(member.node.propose(new Command.Compact(revision, true)));
-        assertTrue(member.node.state().compacted(revision).isDone());
+        assertTrue(member.node.state().whenCompacted(revision).isDone());
         assertEquals(revision, member.node.state().compactRevision());
         assertEquals("last", text(member.get("k").value()));
     }
 
     @Test
-    void nothingIsAppliedBeforeItIsDurableAndReadsGoOnMeanwhile() {
+    void entryIsNotAppliedUntilDurableWhileReadsContinue() {
         member.ready();
         await(member.put("k", "old"));
-        log.hold();
+        log.stall();
         CompletableFuture<Result> write = member.put("k", "new");
         // Two rounds, so that the proposal has been through the raft thread for sure.
         assertEquals("old", text(member.get("k").value()));
@@ -140,65 +141,65 @@ class NodeTest {
     }
 
     @Test
-    void proposalsThatComeDuringOneForceBecomeOneUnit() {
+    void proposalsDuringFsyncFormOneBatch() {
         member.ready();
         await(member.put("first", ""));
-        log.hold();
+        log.stall();
         List<CompletableFuture<Result>> writes = new ArrayList<>();
         writes.add(member.put("a", ""));
-        awaitTurn();
-        int unitsBefore = log.unitSizes().size();
+        awaitRaftIteration();
+        int batchesBefore = log.batchSizes().size();
         for (int i = 0; i < 500; i++) {
             writes.add(member.put("b" + i, ""));
         }
-        awaitTurn();
-        assertEquals(unitsBefore, log.unitSizes().size());
+        awaitRaftIteration();
+        assertEquals(batchesBefore, log.batchSizes().size());
         log.release();
         writes.forEach(TestMember::await);
-        List<Integer> units = log.unitSizes();
-        assertEquals(List.of(500), units.subList(unitsBefore, units.size()));
+        List<Integer> batches = log.batchSizes();
+        assertEquals(List.of(500), batches.subList(batchesBefore, batches.size()));
     }
 
     /**
      * Returns after the turn of raft that takes what was proposed before. A read may be answered in
      * the middle of that turn, before the log has the unit; the next one is not.
      */
-    private void awaitTurn() {
-        await(member.node.linearizablePoint());
-        await(member.node.linearizablePoint());
+    private void awaitRaftIteration() {
+        await(member.node.readBarrier());
+        await(member.node.readBarrier());
     }
 
     @Test
     @Tag("SE-40")
-    void aRequestThatIsTooLargeIsNotProposed() {
+    void oversizedRequestIsNotProposed() {
         member.ready();
         await(member.put("settled", ""));
         long last = log.lastIndex();
         String value = "x".repeat(TestMember.CONFIG.maxRequestBytes());
-        assertEquals(EtcdError.REQUEST_TOO_LARGE, refusal(member.put("k", value)));
-        await(member.node.linearizablePoint());
+        assertEquals(EtcdError.REQUEST_TOO_LARGE, errorOf(member.put("k", value)));
+        await(member.node.readBarrier());
         assertEquals(last, log.lastIndex());
         await(member.put("k", value.substring(100)));
     }
 
     @Test
     @Tag("SE-26")
-    void aBacklogOfCommittedEntriesTurnsProposalsAway() {
+    void applyBacklogRejectsProposals() {
         member.ready();
         await(member.put("k", "v"));
-        store.hold();
+        store.stall();
         List<CompletableFuture<Result>> writes = new ArrayList<>();
-        CompletableFuture<Result> refused = null;
-        while (refused == null) {
+        CompletableFuture<Result> rejected = null;
+        while (rejected == null) {
             CompletableFuture<Result> write = member.put("k", "v");
             if (write.isCompletedExceptionally()) {
-                refused = write;
+                rejected = write;
             } else {
                 writes.add(write);
                 Thread.onSpinWait();
             }
         }
-        assertEquals(EtcdError.TOO_MANY_REQUESTS, refusal(refused));
+        assertEquals(EtcdError.TOO_MANY_REQUESTS, errorOf(rejected));
         assertTrue(writes.size() > 5000, writes.size() + " were taken");
         store.release();
         writes.forEach(TestMember::await);
@@ -207,21 +208,21 @@ class NodeTest {
 
     @Test
     @Tag("SE-23")
-    void aWriteThatTimedOutMayStillBeAppliedOnce() {
+    void timedOutWriteMayStillBeAppliedOnce() {
         member.ready();
         // The member is ready just before its start-up proposals complete; they must not time out.
         await(member.put("before", ""));
-        log.hold();
+        log.stall();
         CompletableFuture<Result> write = member.put("k", "v");
-        await(member.node.linearizablePoint());
-        CompletableFuture<Result> behind = member.put("never", "proposed");
-        await(member.node.linearizablePoint());
-        member.pass(Duration.ofMillis(6900));
-        await(member.node.linearizablePoint());
+        await(member.node.readBarrier());
+        CompletableFuture<Result> queued = member.put("never", "proposed");
+        await(member.node.readBarrier());
+        member.advanceClock(Duration.ofMillis(6900));
+        await(member.node.readBarrier());
         assertFalse(write.isDone());
-        member.pass(Duration.ofMillis(101));
-        assertEquals(EtcdError.TIMEOUT, refusal(write));
-        assertEquals(EtcdError.TIMEOUT, refusal(behind));
+        member.advanceClock(Duration.ofMillis(101));
+        assertEquals(EtcdError.TIMEOUT, errorOf(write));
+        assertEquals(EtcdError.TIMEOUT, errorOf(queued));
         log.release();
         await(member.put("after", ""));
         assertEquals(1, member.get("k").version());
@@ -235,37 +236,37 @@ class NodeTest {
     @Tag("SE-21")
     @Tag("SE-23")
     @Tag("ME-05")
-    void aReadThatCannotBeConfirmedTimesOut() {
+    void readTimesOutWhileApplyIsBlocked() {
         member.ready();
         await(member.put("k", "v"));
-        store.hold();
+        store.stall();
         CompletableFuture<Result> write = member.put("k", "w");
         // Until the write is committed, reads need not wait for it.
         while (member.node.committedIndex() == member.node.appliedIndex()) {
             Thread.onSpinWait();
         }
-        CompletableFuture<Void> read = member.node.linearizablePoint();
+        CompletableFuture<Void> read = member.node.readBarrier();
         while (!member.metricsText().contains("etcd_server_slow_read_indexes_total 1\n")) {
             Thread.onSpinWait();
         }
         assertFalse(read.isDone());
-        member.pass(Duration.ofSeconds(8));
-        assertEquals(EtcdError.TIMEOUT, refusal(read));
+        member.advanceClock(Duration.ofSeconds(8));
+        assertEquals(EtcdError.TIMEOUT, errorOf(read));
         assertTrue(member.metricsText().contains("etcd_server_read_indexes_failed_total 1\n"));
         store.release();
-        assertEquals(EtcdError.TIMEOUT, refusal(write));
+        assertEquals(EtcdError.TIMEOUT, errorOf(write));
         assertEquals("w", text(member.get("k").value()));
     }
 
     @Test
-    void readsWaitForTheWritesThatCameBeforeThem() {
+    void readsObservePrecedingWrites() {
         member.ready();
         for (int i = 0; i < 200; i++) {
             CompletableFuture<Result> write = member.put("k", "v" + i);
             List<CompletableFuture<Void>> reads = new ArrayList<>();
             await(write);
             for (int n = 0; n < 10; n++) {
-                reads.add(member.node.linearizablePoint());
+                reads.add(member.node.readBarrier());
             }
             reads.forEach(TestMember::await);
             assertEquals("v" + i, text(member.getLocally("k").value()));
@@ -274,57 +275,58 @@ class NodeTest {
 
     @Test
     @Tag("EX-11")
-    void aLogThatFailsStopsTheMemberOnce() {
+    void logFailureStopsMember() {
         member.ready();
         await(member.put("k", "v"));
-        log.failNextForce();
+        log.failNextSync();
         CompletableFuture<Result> write = member.put("k", "w");
-        assertInstanceOf(StorageException.Fatal.class, await(member.failure));
-        assertEquals(EtcdError.STOPPED, refusal(write));
-        assertEquals(EtcdError.STOPPED, refusal(member.put("k", "x")));
-        assertEquals(EtcdError.STOPPED, refusal(member.node.linearizablePoint()));
+        assertInstanceOf(StorageException.FatalException.class, await(member.failure));
+        assertEquals(EtcdError.STOPPED, errorOf(write));
+        assertEquals(EtcdError.STOPPED, errorOf(member.put("k", "x")));
+        assertEquals(EtcdError.STOPPED, errorOf(member.node.readBarrier()));
         assertEquals("v", text(member.getLocally("k").value()), "reads of the past go on");
     }
 
     @Test
     @Tag("EX-11")
-    void aStateThatFailsStopsTheMember() {
+    void stateFailureStopsMember() {
         member.ready();
         await(member.put("k", "v"));
-        store.failNextCommit(new StorageException.Fatal("the simulated disk failed", null));
+        store.failNextCommit(
+                new StorageException.FatalException("the simulated disk failed", null));
         CompletableFuture<Result> write = member.put("k", "w");
-        assertInstanceOf(StorageException.Fatal.class, await(member.failure));
-        assertEquals(EtcdError.STOPPED, refusal(write));
-        assertEquals(EtcdError.STOPPED, refusal(member.node.linearizablePoint()));
+        assertInstanceOf(StorageException.FatalException.class, await(member.failure));
+        assertEquals(EtcdError.STOPPED, errorOf(write));
+        assertEquals(EtcdError.STOPPED, errorOf(member.node.readBarrier()));
     }
 
     @Test
-    void aFailureFoundElsewhereStopsTheMemberToo() {
+    void externalFailureStopsMemberAndIsReportedOnce() {
         member.ready();
-        var found = new StorageException.Corruption("a block rotted", null);
-        member.node.fail(found);
+        var corruption = new StorageException.CorruptionException("a block rotted", null);
+        member.node.fail(corruption);
         member.node.fail(new AssertionError("the second one is not told"));
-        assertEquals(found, await(member.failure));
-        assertEquals(EtcdError.STOPPED, refusal(member.put("k", "v")));
+        assertEquals(corruption, await(member.failure));
+        assertEquals(EtcdError.STOPPED, errorOf(member.put("k", "v")));
     }
 
     @Test
-    void closeFailsWhatIsInFlightAndClosesTheStorage() {
+    void closeFailsPendingRequestsAndClosesStorage() {
         member.ready();
-        log.hold();
+        log.stall();
         CompletableFuture<Result> write = member.put("k", "v");
         member.close();
         member.close();
-        assertEquals(EtcdError.STOPPED, refusal(write));
-        assertEquals(EtcdError.STOPPED, refusal(member.put("k", "v")));
-        assertEquals(EtcdError.STOPPED, refusal(member.node.linearizablePoint()));
+        assertEquals(EtcdError.STOPPED, errorOf(write));
+        assertEquals(EtcdError.STOPPED, errorOf(member.put("k", "v")));
+        assertEquals(EtcdError.STOPPED, errorOf(member.node.readBarrier()));
         assertTrue(log.isClosed());
         assertTrue(store.isClosed());
         assertFalse(member.failure.isDone());
     }
 
     @Test
-    void closeForcesTheStateToDisk() {
+    void closeFlushesState() {
         member.ready();
         await(member.put("k", "v"));
         long applied = member.node.appliedIndex();
@@ -341,7 +343,7 @@ class NodeTest {
     @Tag("ME-12")
     @Tag("ME-17")
     @Tag("ME-21")
-    void metricsHaveEtcdsNames() {
+    void metricsUseEtcdNames() {
         member.ready();
         await(member.put("k", "value"));
         await(
@@ -364,7 +366,7 @@ class NodeTest {
                         "etcd_server_proposals_pending 0",
                         "etcd_server_proposals_failed_total 0",
                         "etcd_server_id{server_id=\"8e9e05c52164694d\"} 1",
-                        "etcd_server_version{server_version=\"" + Version.ETCD + "\"} 1",
+                        "etcd_server_version{server_version=\"" + ServerVersion.ETCD + "\"} 1",
                         "etcd_cluster_version{cluster_version=\"3.7\"} 1",
                         "etcd_mvcc_put_total 3",
                         "etcd_mvcc_txn_total 1",
@@ -379,7 +381,7 @@ class NodeTest {
     }
 
     @Test
-    void theMemberIsThereWithoutTicks() {
+    void soleVoterIsReadyWithoutTicksAndStaysLeader() {
         assertNotNull(member.ready().node.state());
         for (int i = 0; i < 100; i++) {
             member.tick();

@@ -1,8 +1,8 @@
 package io.quorate.engine.node;
 
 import io.quorate.spi.storage.HardState;
-import io.quorate.spi.storage.Identity;
 import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
 
@@ -19,27 +19,27 @@ import java.util.random.RandomGenerator;
  * A log in the heap whose disk can stall, fill up, fail and lose power. It remembers every
  * operation; a crash replays the durable ones and a random number of those after.
  */
-final class SimulatedLog implements RaftLog {
+public final class SimulatedLog implements RaftLog {
     private final List<Op> ops = new ArrayList<>();
     private final List<LogEntry> entries = new ArrayList<>();
-    private final Deque<Waiting> waiting = new ArrayDeque<>();
+    private final Deque<PendingSync> waiting = new ArrayDeque<>();
     private final ExecutorService disk =
             Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
     private int durableOps;
     private long durableIndex;
-    private Identity identity;
+    private LogIdentity identity;
     private HardState hardState = HardState.EMPTY;
     private long baseIndex;
     private long baseTerm;
-    private boolean held;
+    private boolean stalled;
     private boolean full;
     private boolean resetsFail;
-    private int resetsRefused;
+    private int failedResets;
     private StorageException failure;
     private boolean closed;
 
     /** The log as a crash at this moment may leave it. */
-    synchronized SimulatedLog crash(RandomGenerator random) {
+    public synchronized SimulatedLog crash(RandomGenerator random) {
         SimulatedLog survivor = new SimulatedLog();
         int kept = durableOps + random.nextInt(ops.size() - durableOps + 1);
         for (Op op : ops.subList(0, kept)) {
@@ -52,47 +52,47 @@ final class SimulatedLog implements RaftLog {
     }
 
     /** From now on nothing gets durable, until {@link #release}. */
-    synchronized void hold() {
-        held = true;
+    public synchronized void stall() {
+        stalled = true;
     }
 
-    void release() {
+    public void release() {
         synchronized (this) {
-            held = false;
+            stalled = false;
             if (closed) {
                 return;
             }
         }
-        disk.execute(this::force);
+        disk.execute(this::sync);
     }
 
     /** The next force fails, and everything after it. */
-    synchronized void failNextForce() {
-        failure = new StorageException.Fatal("the simulated disk failed", null);
+    synchronized void failNextSync() {
+        failure = new StorageException.FatalException("the simulated disk failed", null);
     }
 
-    /** From now on there is no space for anything, until {@link #empty}. */
-    synchronized void fill() {
+    /** From now on there is no space for anything, until {@link #freeSpace}. */
+    public synchronized void fill() {
         full = true;
     }
 
-    synchronized void empty() {
+    public synchronized void freeSpace() {
         full = false;
         resetsFail = false;
     }
 
-    /** There is no space for a reset, until {@link #empty}. */
-    synchronized void refuseResets() {
+    /** There is no space for a reset, until {@link #freeSpace}. */
+    synchronized void failResets() {
         resetsFail = true;
     }
 
     /** How often a full disk had no space for a reset. */
-    synchronized int resetsRefused() {
-        return resetsRefused;
+    synchronized int failedResets() {
+        return failedResets;
     }
 
     /** Nothing is left of the units that are not durable. */
-    private void takeBack() {
+    private void rollBack() {
         List<Op> kept = List.copyOf(ops.subList(0, durableOps));
         ops.clear();
         entries.clear();
@@ -105,26 +105,26 @@ final class SimulatedLog implements RaftLog {
     }
 
     /** Sizes, in entries, of the units appended so far. */
-    synchronized List<Integer> unitSizes() {
+    public synchronized List<Integer> batchSizes() {
         return ops.stream()
                 .filter(op -> op instanceof Append)
                 .map(op -> ((Append) op).entries.size())
                 .toList();
     }
 
-    synchronized boolean isClosed() {
+    public synchronized boolean isClosed() {
         return closed;
     }
 
     @Override
-    public synchronized Identity identity() {
+    public synchronized LogIdentity identity() {
         return identity;
     }
 
     @Override
-    public synchronized void initialize(Identity value) {
+    public synchronized void initialize(LogIdentity value) {
         perform(new Initialize(value));
-        allDurable();
+        markAllDurable();
     }
 
     @Override
@@ -159,19 +159,19 @@ final class SimulatedLog implements RaftLog {
 
     @Override
     public synchronized CompletableFuture<Void> append(
-            List<LogEntry> unit, HardState hardStateOrNull) {
+            List<LogEntry> batch, HardState hardStateOrNull) {
         if (closed) {
-            throw new StorageException.Closed("the simulated log");
+            throw new StorageException.ClosedException("the simulated log");
         }
-        if (!unit.isEmpty()
-                && (unit.getFirst().index() > lastIndex() + 1
-                        || unit.getFirst().index() <= hardState.commit())) {
+        if (!batch.isEmpty()
+                && (batch.getFirst().index() > lastIndex() + 1
+                        || batch.getFirst().index() <= hardState.commit())) {
             throw new IllegalArgumentException("a gap or a committed entry");
         }
-        perform(new Append(List.copyOf(unit), hardStateOrNull));
+        perform(new Append(List.copyOf(batch), hardStateOrNull));
         CompletableFuture<Void> durable = new CompletableFuture<>();
-        waiting.add(new Waiting(ops.size(), lastIndex(), durable));
-        disk.execute(this::force);
+        waiting.add(new PendingSync(ops.size(), lastIndex(), durable));
+        disk.execute(this::sync);
         return durable;
     }
 
@@ -201,11 +201,11 @@ final class SimulatedLog implements RaftLog {
     @Override
     public synchronized void reset(long index, long term) {
         if (full || resetsFail) {
-            resetsRefused++;
-            throw new StorageException.NoSpace("the simulated disk is full", null);
+            failedResets++;
+            throw new StorageException.NoSpaceException("the simulated disk is full", null);
         }
         perform(new Reset(index, term));
-        allDurable();
+        markAllDurable();
     }
 
     @Override
@@ -221,32 +221,33 @@ final class SimulatedLog implements RaftLog {
         disk.shutdown();
     }
 
-    private void force() {
-        List<Waiting> done = new ArrayList<>();
+    private void sync() {
+        List<PendingSync> done = new ArrayList<>();
         StorageException thrown;
         synchronized (this) {
-            if (held) {
+            if (stalled) {
                 return;
             }
             thrown =
                     full
-                            ? new StorageException.NoSpace("the simulated disk is full", null)
+                            ? new StorageException.NoSpaceException(
+                                    "the simulated disk is full", null)
                             : failure;
             done.addAll(waiting);
             waiting.clear();
             if (full && !done.isEmpty()) {
-                takeBack();
+                rollBack();
             }
             if (thrown == null && !done.isEmpty()) {
                 durableOps = Math.max(durableOps, done.getLast().ops);
                 durableIndex = done.getLast().lastIndex;
             }
         }
-        for (Waiting unit : done) {
+        for (PendingSync pending : done) {
             if (thrown == null) {
-                unit.durable.complete(null);
+                pending.durable.complete(null);
             } else {
-                unit.durable.completeExceptionally(thrown);
+                pending.durable.completeExceptionally(thrown);
             }
         }
     }
@@ -256,19 +257,19 @@ final class SimulatedLog implements RaftLog {
         ops.add(op);
     }
 
-    private void allDurable() {
+    private void markAllDurable() {
         durableOps = ops.size();
         durableIndex = lastIndex();
     }
 
     private void execute(Op op) {
         switch (op) {
-            case Initialize(Identity value) -> identity = value;
-            case Append(List<LogEntry> unit, HardState next) -> {
-                if (!unit.isEmpty()) {
-                    int from = slot(unit.getFirst().index());
+            case Initialize(LogIdentity value) -> identity = value;
+            case Append(List<LogEntry> batch, HardState next) -> {
+                if (!batch.isEmpty()) {
+                    int from = slot(batch.getFirst().index());
                     entries.subList(from, entries.size()).clear();
-                    entries.addAll(unit);
+                    entries.addAll(batch);
                 }
                 hardState = next == null ? hardState : next;
             }
@@ -293,7 +294,7 @@ final class SimulatedLog implements RaftLog {
 
     private sealed interface Op {}
 
-    private record Initialize(Identity identity) implements Op {}
+    private record Initialize(LogIdentity identity) implements Op {}
 
     private record Append(List<LogEntry> entries, HardState hardState) implements Op {}
 
@@ -301,5 +302,5 @@ final class SimulatedLog implements RaftLog {
 
     private record Reset(long index, long term) implements Op {}
 
-    private record Waiting(int ops, long lastIndex, CompletableFuture<Void> durable) {}
+    private record PendingSync(int ops, long lastIndex, CompletableFuture<Void> durable) {}
 }

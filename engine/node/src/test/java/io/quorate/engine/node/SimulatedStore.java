@@ -1,10 +1,10 @@
 package io.quorate.engine.node;
 
 import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.ForwardingStateStore;
-import io.quorate.spi.storage.Install;
 import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
@@ -22,24 +22,24 @@ import java.util.random.RandomGenerator;
  * A state in the heap whose lazy commits are lost by a crash unless a force came after. Commits can
  * be held up or made to fail.
  */
-final class SimulatedStore extends ForwardingStateStore {
+public final class SimulatedStore extends ForwardingStateStore {
     private final StateStore memory;
     private final List<Commit> commits = new ArrayList<>();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition released = lock.newCondition();
     private int durableCommits;
-    private boolean commitsHeld;
-    private boolean installsHeld;
-    private boolean forcesHeld;
-    private final List<CompletableFuture<Void>> forces = new ArrayList<>();
-    private int commitsToForce;
-    private boolean installsRefused;
+    private boolean commitsStalled;
+    private boolean installsStalled;
+    private boolean flushesStalled;
+    private final List<CompletableFuture<Void>> flushes = new ArrayList<>();
+    private int commitsToFlush;
+    private boolean installsFail;
     private StorageException failure;
     private boolean outOfMemory;
-    private int commitsWithoutMemory;
+    private int outOfMemoryCommits;
     private boolean closed;
 
-    SimulatedStore() {
+    public SimulatedStore() {
         this(new MemoryStorageProvider().openState(TestStorage.env(null)));
     }
 
@@ -49,13 +49,13 @@ final class SimulatedStore extends ForwardingStateStore {
     }
 
     /** The state as a crash at this moment may leave it. */
-    SimulatedStore crash(RandomGenerator random) {
+    public SimulatedStore crash(RandomGenerator random) {
         lock.lock();
         try {
             SimulatedStore survivor = new SimulatedStore();
             int kept = durableCommits + random.nextInt(commits.size() - durableCommits + 1);
             for (Commit commit : commits.subList(0, kept)) {
-                survivor.commit(commit.batch, commit.at, Durability.FORCE);
+                survivor.commit(commit.batch, commit.position, Durability.SYNC);
             }
             return survivor;
         } finally {
@@ -64,7 +64,7 @@ final class SimulatedStore extends ForwardingStateStore {
     }
 
     /** Log and state as a crash of both at one moment may leave them. */
-    Survivors crash(SimulatedLog log, RandomGenerator random) {
+    public Survivors crash(SimulatedLog log, RandomGenerator random) {
         lock.lock();
         try {
             synchronized (log) {
@@ -75,70 +75,70 @@ final class SimulatedStore extends ForwardingStateStore {
         }
     }
 
-    record Survivors(SimulatedLog log, SimulatedStore store) {}
+    public record Survivors(SimulatedLog log, SimulatedStore store) {}
 
     /** Commits, of snapshots too, block from now on, until {@link #release}. */
-    void hold() {
+    void stall() {
         lock.lock();
-        commitsHeld = true;
-        installsHeld = true;
+        commitsStalled = true;
+        installsStalled = true;
         lock.unlock();
     }
 
     /** The same, for snapshots only. */
-    void holdInstalls() {
+    void stallInstalls() {
         lock.lock();
-        installsHeld = true;
+        installsStalled = true;
         lock.unlock();
     }
 
     /** Forces do not end from now on, until {@link #release}; they take their commits at once. */
-    void holdForces() {
+    void stallFlushes() {
         lock.lock();
-        forcesHeld = true;
+        flushesStalled = true;
         lock.unlock();
     }
 
     /** Whether a force is under way. */
-    boolean isForcing() {
+    boolean isFlushing() {
         lock.lock();
         try {
-            return !forces.isEmpty();
+            return !flushes.isEmpty();
         } finally {
             lock.unlock();
         }
     }
 
     /** There is no space for a snapshot, until {@link #release}. */
-    void refuseInstalls() {
+    void failInstalls() {
         lock.lock();
-        installsRefused = true;
+        installsFail = true;
         lock.unlock();
     }
 
     void release() {
         lock.lock();
-        installsRefused = false;
-        commitsHeld = false;
-        installsHeld = false;
-        forcesHeld = false;
+        installsFail = false;
+        commitsStalled = false;
+        installsStalled = false;
+        flushesStalled = false;
         released.signalAll();
-        List<CompletableFuture<Void>> ended = List.copyOf(forces);
-        forces.clear();
-        durableCommits = Math.max(durableCommits, commitsToForce);
+        List<CompletableFuture<Void>> completed = List.copyOf(flushes);
+        flushes.clear();
+        durableCommits = Math.max(durableCommits, commitsToFlush);
         lock.unlock();
-        ended.forEach(force -> force.complete(null));
+        completed.forEach(flush -> flush.complete(null));
     }
 
     /** A test that has failed does not release; the member must be able to stop all the same. */
     private void await(BooleanSupplier released) {
-        long left = TimeUnit.SECONDS.toNanos(120);
+        long remainingNanos = TimeUnit.SECONDS.toNanos(120);
         while (!released.getAsBoolean()) {
-            if (left <= 0) {
+            if (remainingNanos <= 0) {
                 throw new IllegalStateException("nobody released the store");
             }
             try {
-                left = this.released.awaitNanos(left);
+                remainingNanos = this.released.awaitNanos(remainingNanos);
             } catch (InterruptedException e) {
                 throw new IllegalStateException("nobody may interrupt the member's threads", e);
             }
@@ -159,16 +159,16 @@ final class SimulatedStore extends ForwardingStateStore {
     }
 
     /** Commits that found no memory. */
-    int commitsWithoutMemory() {
+    int outOfMemoryCommits() {
         lock.lock();
         try {
-            return commitsWithoutMemory;
+            return outOfMemoryCommits;
         } finally {
             lock.unlock();
         }
     }
 
-    boolean isClosed() {
+    public boolean isClosed() {
         lock.lock();
         try {
             return closed;
@@ -178,52 +178,55 @@ final class SimulatedStore extends ForwardingStateStore {
     }
 
     @Override
-    public CompletableFuture<Void> commit(WriteBatch batch, Applied at, Durability durability) {
+    public CompletableFuture<Void> commit(
+            WriteBatch batch, LogPosition position, Durability durability) {
         lock.lock();
         try {
-            await(() -> !commitsHeld);
+            await(() -> !commitsStalled);
             if (outOfMemory) {
-                commitsWithoutMemory++;
+                outOfMemoryCommits++;
                 throw new OutOfMemoryError("simulated");
             }
             if (failure != null) {
                 throw failure;
             }
             // The batch is reused by nobody, so it can be replayed after a crash.
-            commits.add(new Commit(batch, at));
-            if (durability == Durability.FORCE && forcesHeld) {
-                var unused = memory.commit(batch, at, Durability.LAZY);
-                forces.add(new CompletableFuture<>());
-                commitsToForce = commits.size();
-                return forces.getLast();
+            commits.add(new Commit(batch, position));
+            if (durability == Durability.SYNC && flushesStalled) {
+                var unused = memory.commit(batch, position, Durability.LAZY);
+                flushes.add(new CompletableFuture<>());
+                commitsToFlush = commits.size();
+                return flushes.getLast();
             }
-            if (durability == Durability.FORCE) {
+            if (durability == Durability.SYNC) {
                 durableCommits = commits.size();
             }
-            return memory.commit(batch, at, durability);
+            return memory.commit(batch, position, durability);
         } finally {
             lock.unlock();
         }
     }
 
     @Override
-    public Applied durableApplied() {
+    public LogPosition durableApplied() {
         lock.lock();
         try {
-            return durableCommits == 0 ? Applied.NONE : commits.get(durableCommits - 1).at;
+            return durableCommits == 0
+                    ? LogPosition.NONE
+                    : commits.get(durableCommits - 1).position;
         } finally {
             lock.unlock();
         }
     }
 
     @Override
-    public Install beginInstall(Applied at) {
-        Install install = memory.beginInstall(at);
+    public SnapshotInstaller beginInstall(LogPosition position) {
+        SnapshotInstaller installer = memory.beginInstall(position);
         WriteBatch all = new WriteBatch();
-        return new Install() {
+        return new SnapshotInstaller() {
             @Override
             public void put(Keyspace keyspace, byte[] key, byte[] value) {
-                install.put(keyspace, key, value);
+                installer.put(keyspace, key, value);
                 all.put(keyspace, key, value);
             }
 
@@ -231,8 +234,9 @@ final class SimulatedStore extends ForwardingStateStore {
             public void prepare() {
                 lock.lock();
                 try {
-                    if (installsRefused) {
-                        throw new StorageException.NoSpace("the simulated disk is full", null);
+                    if (installsFail) {
+                        throw new StorageException.NoSpaceException(
+                                "the simulated disk is full", null);
                     }
                 } finally {
                     lock.unlock();
@@ -243,10 +247,10 @@ final class SimulatedStore extends ForwardingStateStore {
             public void commit() {
                 lock.lock();
                 try {
-                    SimulatedStore.this.await(() -> !installsHeld);
-                    install.commit();
+                    SimulatedStore.this.await(() -> !installsStalled);
+                    installer.commit();
                     commits.clear();
-                    commits.add(new Commit(all, at));
+                    commits.add(new Commit(all, position));
                     durableCommits = 1;
                 } finally {
                     lock.unlock();
@@ -255,7 +259,7 @@ final class SimulatedStore extends ForwardingStateStore {
 
             @Override
             public void close() {
-                install.close();
+                installer.close();
             }
         };
     }
@@ -268,5 +272,5 @@ final class SimulatedStore extends ForwardingStateStore {
         memory.close();
     }
 
-    private record Commit(WriteBatch batch, Applied at) {}
+    private record Commit(WriteBatch batch, LogPosition position) {}
 }

@@ -2,15 +2,22 @@ package io.quorate.engine.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.engine.metrics.MetricRegistry;
-import io.quorate.engine.state.Command;
-import io.quorate.engine.state.EtcdError;
-import io.quorate.engine.state.EtcdException;
-import io.quorate.engine.state.KeyValue;
-import io.quorate.engine.state.Member;
-import io.quorate.engine.state.RangeQuery;
-import io.quorate.engine.state.Result;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.node.runtime.NodeRuntime;
+import io.quorate.engine.node.runtime.Ticker;
+import io.quorate.engine.node.runtime.Workers;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageProvider;
@@ -42,7 +49,7 @@ import java.util.random.RandomGenerator;
  * made the others send. So on a machine that is short of processors their time passes more slowly,
  * and no leader is taken for lost that only waits for its turn.
  */
-final class TestCluster implements AutoCloseable {
+public final class TestCluster implements AutoCloseable {
     private static final Duration TICK = Duration.ofMillis(20);
 
     /**
@@ -51,20 +58,20 @@ final class TestCluster implements AutoCloseable {
      */
     private static final Duration TICK_WITH_FILES = Duration.ofSeconds(1);
 
-    private static final long PATIENCE_NANOS = Duration.ofSeconds(60).toNanos();
+    private static final long TIMEOUT_NANOS = Duration.ofSeconds(60).toNanos();
 
     /** Time goes on without a member that takes no tick for so long. */
-    private static final long TICK_SECONDS_MAX = 5;
+    private static final long TICK_TIMEOUT_SECONDS = 5;
 
-    final TestNetwork network = new TestNetwork();
-    final Map<String, Replica> replicas = new TreeMap<>();
+    public final TestNetwork network = new TestNetwork();
+    public final Map<String, Replica> replicas = new TreeMap<>();
     private final Map<String, List<String>> initial;
     private final long snapshotCount;
     private final long catchUpEntries;
     private boolean forceNewCluster;
-    private volatile boolean timeStands;
+    private volatile boolean ticksStopped;
     private volatile long ticks;
-    private final Map<Replica, Runnable> ticking = new ConcurrentHashMap<>();
+    private final Map<Replica, Runnable> tickCallbacks = new ConcurrentHashMap<>();
     private final ScheduledExecutorService clock =
             Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory());
 
@@ -78,14 +85,14 @@ final class TestCluster implements AutoCloseable {
     }
 
     private void tick() {
-        if (timeStands) return;
-        ticking.values().forEach(Runnable::run);
+        if (ticksStopped) return;
+        tickCallbacks.values().forEach(Runnable::run);
         // To the others, and their answers back.
-        for (int way = 0; way < 2; way++) {
+        for (int hop = 0; hop < 2; hop++) {
             // What a turn makes a member send leaves it after the turn has looked at all events.
-            settled(replica -> replica.node.inspect());
-            settled(replica -> replica.node.inspect());
-            settled(replica -> network.arrivals(replica.id()));
+            awaitEach(replica -> replica.node.raftStatus());
+            awaitEach(replica -> replica.node.raftStatus());
+            awaitEach(replica -> network.delivered(replica.id()));
         }
         ticks++;
     }
@@ -101,19 +108,19 @@ final class TestCluster implements AutoCloseable {
      * Waits for something of each member that gets ticks; for a member that stops meanwhile it may
      * fail.
      */
-    private void settled(Function<Replica, CompletableFuture<?>> step) {
-        ticking.keySet().stream()
+    private void awaitEach(Function<Replica, CompletableFuture<?>> step) {
+        tickCallbacks.keySet().stream()
                 .filter(replica -> replica.node != null)
                 .map(step)
                 .toList()
                 .forEach(future ->
                         future.handle((done, stopped) -> null)
-                                .completeOnTimeout(null, TICK_SECONDS_MAX, TimeUnit.SECONDS)
+                                .completeOnTimeout(null, TICK_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                                 .join());
     }
 
     /** Members a, b, c … in the heap, ready. */
-    static TestCluster of(int members) {
+    public static TestCluster of(int members) {
         return of(members, NodeConfig.DEFAULT_SNAPSHOT_COUNT);
     }
 
@@ -122,26 +129,26 @@ final class TestCluster implements AutoCloseable {
      */
     static TestCluster of(int members, long snapshotCount) {
         TestCluster cluster = unstarted(members, snapshotCount);
-        cluster.foundInMemory();
+        cluster.startInMemory();
         return cluster;
     }
 
     /**
      * @param catchUpEntries that stay when the log is cut
      */
-    static TestCluster cutting(int members, long snapshotCount, long catchUpEntries) {
+    static TestCluster withCatchUpEntries(int members, long snapshotCount, long catchUpEntries) {
         TestCluster cluster = unstarted(members, snapshotCount, catchUpEntries);
-        cluster.foundInMemory();
+        cluster.startInMemory();
         return cluster;
     }
 
-    private void foundInMemory() {
+    private void startInMemory() {
         initial.keySet().forEach(name -> start(name, memory(), null));
         awaitReady();
     }
 
     /** As {@link #of}, for members that the caller starts. */
-    static TestCluster unstarted(int members, long snapshotCount) {
+    public static TestCluster unstarted(int members, long snapshotCount) {
         return unstarted(
                 members,
                 snapshotCount,
@@ -159,15 +166,15 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** No member gets a tick any more. */
-    void stopTicks() {
-        timeStands = true;
+    public void stopTicks() {
+        ticksStopped = true;
     }
 
-    void resumeTicks() {
-        timeStands = false;
+    public void resumeTicks() {
+        ticksStopped = false;
     }
 
-    void awaitReady() {
+    public void awaitReady() {
         replicas.values().forEach(r -> TestMember.await(r.node.ready()));
     }
 
@@ -176,7 +183,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Starts a founding member on the storage given. */
-    Replica start(String name, StorageProvider storage, Path directory) {
+    public Replica start(String name, StorageProvider storage, Path directory) {
         return start(
                 name,
                 initial.get(name),
@@ -187,12 +194,12 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Starts a founding member on log and state given. */
-    Replica start(String name, RaftLog log, StateStore state) {
+    public Replica start(String name, RaftLog log, StateStore state) {
         return start(name, initial.get(name), log, state, Optional.empty(), TICK);
     }
 
     /** Starts one that goes on alone with what it has. */
-    Replica startForced(String name, StorageProvider storage, Path directory) {
+    public Replica startForced(String name, StorageProvider storage, Path directory) {
         forceNewCluster = true;
         try {
             return start(name, storage, directory);
@@ -217,19 +224,19 @@ final class TestCluster implements AutoCloseable {
      * @param running empty for a restart
      */
     Replica startAdded(
-            Member added, RaftLog log, StateStore state, Optional<RunningCluster> running) {
+            Member added, RaftLog log, StateStore state, Optional<ExistingCluster> running) {
         return start("added", added.peerUrls(), log, state, running, TICK);
     }
 
-    static RaftLog log(StorageProvider storage, Path directory) {
-        return storage.openLog(TestStorage.env(part(directory, "log")));
+    public static RaftLog log(StorageProvider storage, Path directory) {
+        return storage.openLog(TestStorage.env(subdirectory(directory, "log")));
     }
 
-    static StateStore state(StorageProvider storage, Path directory) {
-        return storage.openState(TestStorage.env(part(directory, "state")));
+    public static StateStore state(StorageProvider storage, Path directory) {
+        return storage.openState(TestStorage.env(subdirectory(directory, "state")));
     }
 
-    private static Path part(Path directory, String name) {
+    private static Path subdirectory(Path directory, String name) {
         if (directory == null) {
             return null;
         }
@@ -242,8 +249,8 @@ final class TestCluster implements AutoCloseable {
 
     /** Starts a member that was added at run time. */
     Replica join(Member added, String name, StorageProvider storage, Path directory) {
-        RunningCluster running =
-                new RunningCluster(leader().node.clusterId(), leader().node.state().members());
+        ExistingCluster running =
+                new ExistingCluster(leader().node.clusterId(), leader().node.state().members());
         return start(
                 name,
                 added.peerUrls(),
@@ -258,7 +265,7 @@ final class TestCluster implements AutoCloseable {
             List<String> peerUrls,
             RaftLog log,
             StateStore state,
-            Optional<RunningCluster> running,
+            Optional<ExistingCluster> running,
             Duration tick) {
         Replica replica = new Replica(name, peerUrls, log, state, running, tick);
         replicas.put(name, replica);
@@ -266,7 +273,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** The one that leads with a majority; waits for it. */
-    Replica leader() {
+    public Replica leader() {
         List<Replica> found = new ArrayList<>();
         until(() -> {
             found.clear();
@@ -277,8 +284,8 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** The one that leads once somebody else than this one does. */
-    Replica leaderOtherThan(Replica old) {
-        until(() -> leader() != old);
+    Replica leaderOtherThan(Replica oldLeader) {
+        until(() -> leader() != oldLeader);
         return leader();
     }
 
@@ -293,14 +300,14 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Any but the leader. */
-    List<Replica> followers() {
+    public List<Replica> followers() {
         Replica leader = leader();
         return replicas.values().stream().filter(r -> r != leader).toList();
     }
 
     /** Waits for something that is going to be true. */
-    static void until(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + PATIENCE_NANOS;
+    public static void until(BooleanSupplier condition) {
+        long deadline = System.nanoTime() + TIMEOUT_NANOS;
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - deadline > 0) {
                 throw new AssertionError("it did not become so");
@@ -310,7 +317,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Waits for a read. False when another leader came meanwhile, which refuses it (SE-22). */
-    static boolean served(CompletableFuture<Void> read) {
+    static boolean awaitRead(CompletableFuture<Void> read) {
         try {
             TestMember.await(read);
             return true;
@@ -321,7 +328,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Waits until all have applied the same, and tells whether they hold the same keys (T24). */
-    boolean allAgree() {
+    public boolean hashesMatch() {
         long last = leader().node.committedIndex();
         until(() -> replicas.values().stream().allMatch(r -> r.node.appliedIndex() >= last));
         return replicas.values().stream().map(r -> r.node.state().hashKv(0)).distinct().count()
@@ -336,13 +343,13 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** One member. */
-    final class Replica implements AutoCloseable {
+    public final class Replica implements AutoCloseable {
         final String name;
         final MetricRegistry metrics = new MetricRegistry();
-        final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+        public final CompletableFuture<Throwable> failure = new CompletableFuture<>();
         final CompletableFuture<Void> removed = new CompletableFuture<>();
         final RaftLog log;
-        final Node node;
+        public final Node node;
         private final Duration tick;
 
         private Replica(
@@ -350,7 +357,7 @@ final class TestCluster implements AutoCloseable {
                 List<String> peerUrls,
                 RaftLog log,
                 StateStore state,
-                Optional<RunningCluster> running,
+                Optional<ExistingCluster> running,
                 Duration tick) {
             this.name = name;
             this.log = log;
@@ -364,7 +371,7 @@ final class TestCluster implements AutoCloseable {
                             "test",
                             snapshotCount,
                             catchUpEntries,
-                            NodeConfig.DEFAULT_LOG_BYTES_MAX,
+                            NodeConfig.DEFAULT_MAX_LOG_BYTES,
                             tick,
                             NodeConfig.DEFAULT_ELECTION_TICKS,
                             NodeConfig.DEFAULT_MAX_REQUEST_BYTES,
@@ -372,7 +379,12 @@ final class TestCluster implements AutoCloseable {
                             false);
             ClusterSettings settings =
                     new ClusterSettings(
-                            Optional.of(network.port()), false, 1, running, forceNewCluster, false);
+                            Optional.of(network.transportFactory()),
+                            false,
+                            1,
+                            running,
+                            forceNewCluster,
+                            false);
             node =
                     Node.start(
                             config,
@@ -401,45 +413,45 @@ final class TestCluster implements AutoCloseable {
 
         private Ticker.Handle startTicks(Duration period, Runnable tick) {
             assertEquals(this.tick, period);
-            ticking.put(this, tick);
-            return () -> ticking.remove(this);
+            tickCallbacks.put(this, tick);
+            return () -> tickCallbacks.remove(this);
         }
 
-        long id() {
+        public long id() {
             return node.memberId();
         }
 
         /**
          * The value of a row of the metrics, 0 when it is not there.
          *
-         * @param row with its labels
+         * @param series with its labels
          */
-        double metric(String row) {
-            StringBuilder page = new StringBuilder();
+        double metric(String series) {
+            StringBuilder text = new StringBuilder();
             try {
-                metrics.text(page);
+                metrics.writeText(text);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            return page.toString()
+            return text.toString()
                     .lines()
-                    .filter(line -> line.startsWith(row + " "))
-                    .mapToDouble(line -> Double.parseDouble(line.substring(row.length() + 1)))
+                    .filter(line -> line.startsWith(series + " "))
+                    .mapToDouble(line -> Double.parseDouble(line.substring(series.length() + 1)))
                     .findFirst()
                     .orElse(0);
         }
 
-        CompletableFuture<Result> put(String key, String value) {
+        public CompletableFuture<Result> put(String key, String value) {
             return node.propose(TestMember.putCommand(key, value));
         }
 
         /** The value by a linearizable read, asked again after an election; null for none. */
-        String get(String key) {
-            until(() -> served(node.linearizablePoint()));
+        public String get(String key) {
+            until(() -> awaitRead(node.readBarrier()));
             return getLocally(key);
         }
 
-        String getLocally(String key) {
+        public String getLocally(String key) {
             List<KeyValue> found = range(TestMember.bytes(key), new byte[0]);
             return found.isEmpty() ? null : TestMember.text(found.getFirst().value());
         }
@@ -467,7 +479,7 @@ final class TestCluster implements AutoCloseable {
                     .kvs();
         }
 
-        long revision() {
+        public long revision() {
             return node.state().revision();
         }
 

@@ -1,13 +1,18 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.metrics.MetricRegistry;
-import io.quorate.engine.state.Command;
-import io.quorate.engine.state.EtcdError;
-import io.quorate.engine.state.EtcdException;
-import io.quorate.engine.state.KeyValue;
-import io.quorate.engine.state.RangeQuery;
-import io.quorate.engine.state.RangeResult;
-import io.quorate.engine.state.Result;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.runtime.NodeRuntime;
+import io.quorate.engine.node.runtime.Ticker;
+import io.quorate.engine.node.runtime.Workers;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.RangeResult;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 
@@ -38,25 +43,25 @@ public final class TestMember implements AutoCloseable {
     private static final AtomicLong WALL_MILLIS = new AtomicLong(1_700_000_000_000L);
 
     final MetricRegistry metrics = new MetricRegistry();
-    final CompletableFuture<Throwable> failure = new CompletableFuture<>();
-    final Node node;
+    public final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    public final Node node;
 
     private final AtomicLong nanos = new AtomicLong(1);
-    private volatile long nanosPerLook;
-    private Runnable ticks;
+    private volatile long nanosPerClockRead;
+    private Runnable tickCallback;
 
-    TestMember(RaftLog log, StateStore store) {
+    public TestMember(RaftLog log, StateStore store) {
         this(CONFIG, log, store);
     }
 
-    TestMember(NodeConfig config, RaftLog log, StateStore store) {
+    public TestMember(NodeConfig config, RaftLog log, StateStore store) {
         this(config, log, store, Workers.threads());
     }
 
-    TestMember(NodeConfig config, RaftLog log, StateStore store, Workers workers) {
+    public TestMember(NodeConfig config, RaftLog log, StateStore store, Workers workers) {
         Ticker ticker =
                 (period, tick) -> {
-                    ticks = tick;
+                    tickCallback = tick;
                     return () -> {};
                 };
         // Each life of a member starts at another time, as in reality.
@@ -65,29 +70,29 @@ public final class TestMember implements AutoCloseable {
         node =
                 Node.start(
                         config,
-                        ClusterSettings.ALONE,
+                        ClusterSettings.STANDALONE,
                         log,
                         store,
                         metrics,
                         failure::complete,
                         new NodeRuntime(
-                                () -> nanos.addAndGet(nanosPerLook),
+                                () -> nanos.addAndGet(nanosPerClockRead),
                                 wall,
                                 ticker,
                                 RandomGenerator.of("L64X128MixRandom"),
                                 workers));
     }
 
-    static NodeConfig checkpointEvery(long snapshotCount, long catchUpEntries) {
+    public static NodeConfig checkpointEvery(long snapshotCount, long catchUpEntries) {
         return new NodeConfig(
                 CONFIG.name(),
                 CONFIG.clientUrls(),
                 CONFIG.peerUrls(),
                 CONFIG.initialCluster(),
-                CONFIG.token(),
+                CONFIG.clusterToken(),
                 snapshotCount,
                 catchUpEntries,
-                CONFIG.logBytesMax(),
+                CONFIG.maxLogBytes(),
                 CONFIG.tick(),
                 CONFIG.electionTicks(),
                 CONFIG.maxRequestBytes(),
@@ -95,7 +100,8 @@ public final class TestMember implements AutoCloseable {
                 CONFIG.leaseCheckpoint());
     }
 
-    static NodeConfig named(String name, Map<String, List<String>> initialCluster, String token) {
+    public static NodeConfig named(
+            String name, Map<String, List<String>> initialCluster, String token) {
         return new NodeConfig(
                 name,
                 CONFIG.clientUrls(),
@@ -104,7 +110,7 @@ public final class TestMember implements AutoCloseable {
                 token,
                 CONFIG.snapshotCount(),
                 CONFIG.catchUpEntries(),
-                CONFIG.logBytesMax(),
+                CONFIG.maxLogBytes(),
                 CONFIG.tick(),
                 CONFIG.electionTicks(),
                 CONFIG.maxRequestBytes(),
@@ -113,46 +119,46 @@ public final class TestMember implements AutoCloseable {
     }
 
     /** Waits until the member has published itself. */
-    TestMember ready() {
+    public TestMember ready() {
         await(node.ready());
         return this;
     }
 
-    void pass(Duration time) {
+    void advanceClock(Duration time) {
         nanos.addAndGet(time.toNanos());
-        ticks.run();
+        tickCallback.run();
     }
 
     /** From now on work takes time: each look at the clock finds it this much later. */
-    void passAtEachLook(Duration time) {
-        nanosPerLook = time.toNanos();
+    public void advanceClockOnEachRead(Duration time) {
+        nanosPerClockRead = time.toNanos();
     }
 
     void tick() {
-        ticks.run();
+        tickCallback.run();
     }
 
-    CompletableFuture<Result> put(String key, String value) {
+    public CompletableFuture<Result> put(String key, String value) {
         return node.propose(putCommand(key, value));
     }
 
-    static Command.Put putCommand(String key, String value) {
+    public static Command.Put putCommand(String key, String value) {
         return new Command.Put(bytes(key), bytes(value), 0, false, false, false);
     }
 
     /** The key as a linearizable read sees it, or null. */
-    KeyValue get(String key) {
-        await(node.linearizablePoint());
+    public KeyValue get(String key) {
+        await(node.readBarrier());
         return getLocally(key);
     }
 
-    KeyValue getLocally(String key) {
+    public KeyValue getLocally(String key) {
         List<KeyValue> found = range(bytes(key), new byte[0]).kvs();
         return found.isEmpty() ? null : found.getFirst();
     }
 
-    RangeResult all() {
-        await(node.linearizablePoint());
+    public RangeResult all() {
+        await(node.readBarrier());
         return range(new byte[] {0}, new byte[] {0});
     }
 
@@ -177,7 +183,7 @@ public final class TestMember implements AutoCloseable {
     String metricsText() {
         StringBuilder out = new StringBuilder();
         try {
-            metrics.text(out);
+            metrics.writeText(out);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -203,7 +209,7 @@ public final class TestMember implements AutoCloseable {
     }
 
     /** The error that a future ends with. */
-    public static EtcdError refusal(CompletableFuture<?> future) {
+    public static EtcdError errorOf(CompletableFuture<?> future) {
         try {
             throw new AssertionError("not refused: " + await(future));
         } catch (EtcdException e) {
@@ -211,11 +217,11 @@ public final class TestMember implements AutoCloseable {
         }
     }
 
-    static byte[] bytes(String text) {
+    public static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    static String text(byte[] bytes) {
+    public static String text(byte[] bytes) {
         return new String(bytes, StandardCharsets.UTF_8);
     }
 }

@@ -1,7 +1,8 @@
 package io.quorate.engine.node;
 
+import io.quorate.engine.node.peer.TransportFactory;
 import io.quorate.spi.transport.Peer;
-import io.quorate.spi.transport.Refusal;
+import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportException;
@@ -26,32 +27,32 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A network in memory whose members can be cut off. */
-final class TestNetwork implements AutoCloseable {
-    private final Map<Long, Station> stations = new ConcurrentHashMap<>();
+public final class TestNetwork implements AutoCloseable {
+    private final Map<Long, Endpoint> endpoints = new ConcurrentHashMap<>();
 
     /** Within each snapshot that a test holds or breaks. */
-    private static final long HALF_BYTES = 1000;
+    private static final long INTERRUPT_AFTER_BYTES = 1000;
 
-    private final Map<Long, CountDownLatch> held = new ConcurrentHashMap<>();
-    private final Map<Long, AtomicInteger> broken = new ConcurrentHashMap<>();
+    private final Map<Long, CountDownLatch> snapshotLatches = new ConcurrentHashMap<>();
+    private final Map<Long, AtomicInteger> snapshotFailures = new ConcurrentHashMap<>();
     private final Map<Long, AtomicInteger> snapshots = new ConcurrentHashMap<>();
     private final Set<Long> isolated = ConcurrentHashMap.newKeySet();
-    private final Set<Long> deaf = ConcurrentHashMap.newKeySet();
+    private final Set<Long> blackholed = ConcurrentHashMap.newKeySet();
     private final Map<Long, Integer> largest = new ConcurrentHashMap<>();
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
     /** The network as one member opens it. */
-    Network port() {
+    TransportFactory transportFactory() {
         return (clusterId, self, handler) -> {
-            Station station = new Station(self.memberId(), handler);
-            stations.put(self.memberId(), station);
-            return station;
+            Endpoint endpoint = new Endpoint(self.memberId(), handler);
+            endpoints.put(self.memberId(), endpoint);
+            return endpoint;
         };
     }
 
     /** Delivers a message that the sender's node did not write. */
-    void inject(long from, long to, byte[] message) {
-        stations.get(from).send(to, message);
+    public void inject(long from, long to, byte[] message) {
+        endpoints.get(from).send(to, message);
     }
 
     /** Nothing gets to or from this member until {@link #rejoin}. */
@@ -64,16 +65,16 @@ final class TestNetwork implements AutoCloseable {
     }
 
     /** Returns when the member has got all that was sent to it before. */
-    void awaitArrivals(long memberId) {
-        TestMember.await(arrivals(memberId));
+    void awaitDelivery(long memberId) {
+        TestMember.await(delivered(memberId));
     }
 
     /** Completes then; at once for a member that is closed. */
-    CompletableFuture<Void> arrivals(long memberId) {
-        Station station = stations.get(memberId);
-        if (station == null) return CompletableFuture.completedFuture(null);
+    CompletableFuture<Void> delivered(long memberId) {
+        Endpoint endpoint = endpoints.get(memberId);
+        if (endpoint == null) return CompletableFuture.completedFuture(null);
         try {
-            return CompletableFuture.runAsync(() -> {}, station.inbox);
+            return CompletableFuture.runAsync(() -> {}, endpoint.inbox);
         } catch (RejectedExecutionException closed) {
             return CompletableFuture.completedFuture(null);
         }
@@ -81,7 +82,8 @@ final class TestNetwork implements AutoCloseable {
 
     /** Messages to this member wait from now on until the latch is open. */
     void holdMessages(long memberId, CountDownLatch latch) {
-        stations.get(memberId)
+        endpoints
+                .get(memberId)
                 .inbox
                 .submit(() -> {
                     latch.await();
@@ -92,27 +94,27 @@ final class TestNetwork implements AutoCloseable {
     /**
      * What is sent to this member gets lost until {@link #restore}, and nobody hears that it did.
      */
-    void deafen(long memberId) {
-        deaf.add(memberId);
+    void blackhole(long memberId) {
+        blackholed.add(memberId);
     }
 
     void restore(long memberId) {
-        deaf.remove(memberId);
+        blackholed.remove(memberId);
     }
 
     /** Bytes of the largest message that was sent to this member. */
-    int largestTo(long memberId) {
+    int maxMessageBytesTo(long memberId) {
         return largest.getOrDefault(memberId, 0);
     }
 
     /** Snapshots to this member wait from now on, in the middle, until the latch is open. */
     void holdSnapshots(long memberId, CountDownLatch latch) {
-        held.put(memberId, latch);
+        snapshotLatches.put(memberId, latch);
     }
 
     /** The next snapshots to this member break off in the middle. */
-    void breakSnapshots(long memberId, int count) {
-        broken.put(memberId, new AtomicInteger(count));
+    void failSnapshots(long memberId, int count) {
+        snapshotFailures.put(memberId, new AtomicInteger(count));
     }
 
     /** Snapshots that this member took, or has to take. */
@@ -120,28 +122,28 @@ final class TestNetwork implements AutoCloseable {
         return snapshots.getOrDefault(memberId, new AtomicInteger()).get();
     }
 
-    private InputStream carried(long to, InputStream in) throws IOException {
+    private InputStream withFaults(long to, InputStream in) throws IOException {
         snapshots.computeIfAbsent(to, id -> new AtomicInteger()).incrementAndGet();
-        CountDownLatch latch = held.get(to);
-        AtomicInteger breaks = broken.get(to);
-        boolean breaking = breaks != null && breaks.getAndDecrement() > 0;
+        CountDownLatch latch = snapshotLatches.get(to);
+        AtomicInteger failures = snapshotFailures.get(to);
+        boolean failing = failures != null && failures.getAndDecrement() > 0;
         return new FilterInputStream(in) {
-            private long left = HALF_BYTES;
+            private long remaining = INTERRUPT_AFTER_BYTES;
 
             @Override
             public int read() throws IOException {
-                byte[] one = new byte[1];
-                return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+                byte[] single = new byte[1];
+                return read(single, 0, 1) < 0 ? -1 : single[0] & 0xff;
             }
 
             @Override
             public int read(byte[] target, int from, int length) throws IOException {
-                int read = super.read(target, from, (int) Math.min(length, Math.max(1, left)));
-                left -= read;
-                if (left <= 0 && breaking) {
+                int read = super.read(target, from, (int) Math.min(length, Math.max(1, remaining)));
+                remaining -= read;
+                if (remaining <= 0 && failing) {
                     throw new IOException("broken off");
                 }
-                if (left <= 0 && latch != null) {
+                if (remaining <= 0 && latch != null) {
                     await(latch);
                 }
                 return read;
@@ -157,8 +159,8 @@ final class TestNetwork implements AutoCloseable {
         }
     }
 
-    private boolean passes(long from, long to) {
-        return stations.containsKey(to) && !isolated.contains(from) && !isolated.contains(to);
+    private boolean isReachable(long from, long to) {
+        return endpoints.containsKey(to) && !isolated.contains(from) && !isolated.contains(to);
     }
 
     @Override
@@ -166,54 +168,54 @@ final class TestNetwork implements AutoCloseable {
         threads.shutdownNow();
     }
 
-    private final class Station implements Transport {
+    private final class Endpoint implements Transport {
         private final long id;
         private final TransportHandler handler;
         private final Map<Long, Long> peers = new ConcurrentHashMap<>();
         private final ExecutorService inbox =
                 Executors.newSingleThreadExecutor(Thread.ofVirtual().factory());
 
-        Station(long id, TransportHandler handler) {
+        Endpoint(long id, TransportHandler handler) {
             this.id = id;
             this.handler = handler;
         }
 
         @Override
-        public void put(Peer peer) {
+        public void putPeer(Peer peer) {
             peers.put(peer.memberId(), System.nanoTime());
         }
 
         @Override
-        public void remove(long memberId) {
+        public void removePeer(long memberId) {
             peers.remove(memberId);
         }
 
         @Override
         public void send(long to, byte[] message) {
-            Station target = stations.get(to);
+            Endpoint target = endpoints.get(to);
             if (!peers.containsKey(to)) {
                 return;
             }
-            if (!passes(id, to)) {
-                handler.unreachable(to);
+            if (!isReachable(id, to)) {
+                handler.onUnreachable(to);
                 return;
             }
-            if (deaf.contains(to)) {
+            if (blackholed.contains(to)) {
                 return;
             }
             largest.merge(to, message.length, Math::max);
             try {
                 target.inbox.execute(() -> {
-                    if (passes(id, to)) {
+                    if (isReachable(id, to)) {
                         if (target.handler.admit(asPeer()).isEmpty()) {
-                            target.handler.received(id, message);
+                            target.handler.onMessage(id, message);
                         } else {
-                            handler.refused(to, Refusal.REMOVED, "removed");
+                            handler.onRejected(to, RejectionReason.REMOVED, "removed");
                         }
                     }
                 });
             } catch (RejectedExecutionException e) {
-                handler.unreachable(to);
+                handler.onUnreachable(to);
             }
         }
 
@@ -228,12 +230,12 @@ final class TestNetwork implements AutoCloseable {
                 try (body;
                         PipedOutputStream out = new PipedOutputStream();
                         PipedInputStream in = new PipedInputStream(out, 1 << 16)) {
-                    if (!passes(id, to)) {
+                    if (!isReachable(id, to)) {
                         throw new IOException("cut off");
                     }
                     CompletableFuture<Void> writing =
                             CompletableFuture.runAsync(() -> write(body, out), threads);
-                    stations.get(to).handler.snapshot(id, header, carried(to, in));
+                    endpoints.get(to).handler.onSnapshot(id, header, withFaults(to, in));
                     writing.join();
                     sent.complete(null);
                 } catch (IOException | RuntimeException e) {
@@ -254,7 +256,7 @@ final class TestNetwork implements AutoCloseable {
         @Override
         public OptionalLong connectedSince(long memberId) {
             Long since = peers.get(memberId);
-            return since == null || !passes(id, memberId)
+            return since == null || !isReachable(id, memberId)
                     ? OptionalLong.empty()
                     : OptionalLong.of(since);
         }
@@ -266,7 +268,7 @@ final class TestNetwork implements AutoCloseable {
 
         @Override
         public void close() {
-            stations.remove(id, this);
+            endpoints.remove(id, this);
             inbox.shutdown();
         }
     }

@@ -12,7 +12,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 
 /** Environments for backends under test. */
-final class TestStorage {
+public final class TestStorage {
     private static final Executor BACKGROUND =
             Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
 
@@ -21,7 +21,7 @@ final class TestStorage {
     /**
      * @param directory null for a backend that has none
      */
-    static StorageEnv env(Path directory) {
+    public static StorageEnv env(Path directory) {
         return env(directory, Map.of());
     }
 
@@ -48,7 +48,7 @@ final class TestStorage {
             }
 
             @Override
-            public void report(StorageException failure) {
+            public void reportFailure(StorageException failure) {
                 throw new AssertionError("nothing may fail here", failure);
             }
 

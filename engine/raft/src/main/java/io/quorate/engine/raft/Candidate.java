@@ -1,23 +1,25 @@
 package io.quorate.engine.raft;
 
+import io.quorate.engine.raft.protocol.Message;
+
 /**
  * A member that asks for votes (Raft §5.2, figure 2 "Candidates"), or that asks whether it would
  * get them (dissertation §9.6).
  */
-final class Candidate implements RoleSteps {
+final class Candidate implements RoleHandler {
     private final Raft raft;
-    private final Role role;
+    private final RaftRole role;
 
     /**
      * @param role CANDIDATE or PRE_CANDIDATE
      */
-    Candidate(Raft raft, Role role) {
+    Candidate(Raft raft, RaftRole role) {
         this.raft = raft;
         this.role = role;
     }
 
     @Override
-    public Role role() {
+    public RaftRole role() {
         return role;
     }
 
@@ -30,34 +32,34 @@ final class Candidate implements RoleSteps {
     public void step(Message m) throws ProposalDroppedException {
         switch (m.type()) {
             case PROP -> {
-                raft.trace.info("%x no leader at term %d; dropping proposal", raft.id, raft.term);
+                raft.logger.info("%x no leader at term %d; dropping proposal", raft.id, raft.term);
                 throw new ProposalDroppedException();
             }
             case APP -> {
                 raft.becomeFollower(m.term(), m.from());
-                Follower.append(raft, m);
+                Follower.handleAppend(raft, m);
             }
             case HEARTBEAT -> {
                 raft.becomeFollower(m.term(), m.from());
-                Follower.heartbeat(raft, m);
+                Follower.handleHeartbeat(raft, m);
             }
             case SNAP -> {
                 raft.becomeFollower(m.term(), m.from());
-                Follower.snapshot(raft, m);
+                Follower.handleSnapshot(raft, m);
             }
             // Late promises from the pre-candidacy before this candidacy are not votes.
             case VOTE_RESP -> {
-                if (role == Role.CANDIDATE) count(m);
+                if (role == RaftRole.CANDIDATE) countVote(m);
             }
             case PRE_VOTE_RESP -> {
-                if (role == Role.PRE_CANDIDATE) count(m);
+                if (role == RaftRole.PRE_CANDIDATE) countVote(m);
             }
             case TIMEOUT_NOW ->
-                    raft.trace.debug(
+                    raft.logger.debug(
                             "%x [term %d state %s] ignored MsgTimeoutNow from %x",
                             raft.id,
                             raft.term,
-                            role == Role.CANDIDATE ? "StateCandidate" : "StatePreCandidate",
+                            role == RaftRole.CANDIDATE ? "StateCandidate" : "StatePreCandidate",
                             m.from());
             case HUP,
                     BEAT,
@@ -79,8 +81,8 @@ final class Candidate implements RoleSteps {
         }
     }
 
-    private void count(Message m) {
-        raft.trace.info(
+    private void countVote(Message m) {
+        raft.logger.info(
                 m.reject()
                         ? "%x received %s rejection from %x at term %d"
                         : "%x received %s from %x at term %d",
@@ -89,22 +91,22 @@ final class Candidate implements RoleSteps {
                 m.from(),
                 raft.term);
         raft.tracker.recordVote(m.from(), !m.reject());
-        raft.trace.info(
+        raft.logger.info(
                 "%x has received %d %s votes and %d vote rejections",
                 raft.id,
                 raft.tracker.countVotes(true),
                 m.type().wireName(),
                 raft.tracker.countVotes(false));
         switch (raft.tracker.voteResult()) {
-            case WON -> won();
+            case WON -> onElectionWon();
             // A refused pre-vote may carry a term to come; this member keeps its own.
             case LOST -> raft.becomeFollower(raft.term, Raft.NONE);
             case PENDING -> {}
         }
     }
 
-    private void won() {
-        if (role == Role.PRE_CANDIDATE) {
+    private void onElectionWon() {
+        if (role == RaftRole.PRE_CANDIDATE) {
             raft.campaign(Raft.Campaign.ELECTION);
         } else {
             raft.becomeLeader();

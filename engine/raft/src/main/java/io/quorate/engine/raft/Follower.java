@@ -1,12 +1,19 @@
 package io.quorate.engine.raft;
 
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryId;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageFactory;
+import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.raft.protocol.Snapshot;
+
 import java.util.List;
 
 /**
  * A member that follows a leader, or waits for one (Raft §5.2, figure 2 "Followers"). Learners are
  * followers for ever.
  */
-final class Follower implements RoleSteps {
+final class Follower implements RoleHandler {
     private final Raft raft;
 
     Follower(Raft raft) {
@@ -14,8 +21,8 @@ final class Follower implements RoleSteps {
     }
 
     @Override
-    public Role role() {
-        return Role.FOLLOWER;
+    public RaftRole role() {
+        return RaftRole.FOLLOWER;
     }
 
     @Override
@@ -28,19 +35,19 @@ final class Follower implements RoleSteps {
         switch (m.type()) {
             case PROP -> forwardProposal(m);
             case APP -> {
-                heardFromLeader(m);
-                append(raft, m);
+                recordLeaderContact(m);
+                handleAppend(raft, m);
             }
             case HEARTBEAT -> {
-                heardFromLeader(m);
-                heartbeat(raft, m);
+                recordLeaderContact(m);
+                handleHeartbeat(raft, m);
             }
             case SNAP -> {
-                heardFromLeader(m);
-                snapshot(raft, m);
+                recordLeaderContact(m);
+                handleSnapshot(raft, m);
             }
             case TIMEOUT_NOW -> {
-                raft.trace.info(
+                raft.logger.info(
                         "%x [term %d] received MsgTimeoutNow from %x and starts an election to get"
                                 + " leadership.",
                         raft.id, raft.term, m.from());
@@ -49,7 +56,7 @@ final class Follower implements RoleSteps {
             }
             case TRANSFER_LEADER -> forwardTransfer(m);
             case READ_INDEX -> forwardRead(m);
-            case READ_INDEX_RESP -> readAnswered(m);
+            case READ_INDEX_RESP -> handleReadIndexResponse(m);
             case FORGET_LEADER -> forgetLeader();
             case HUP,
                     BEAT,
@@ -69,7 +76,7 @@ final class Follower implements RoleSteps {
         }
     }
 
-    private void heardFromLeader(Message m) {
+    private void recordLeaderContact(Message m) {
         raft.electionElapsed = 0;
         raft.leader = m.from();
     }
@@ -77,43 +84,43 @@ final class Follower implements RoleSteps {
     // ------------------------------------------------- the leader's requests (Raft §5.3, §7)
 
     /** Takes entries if this log holds the one before them, and tells up to where it matches. */
-    static void append(Raft raft, Message m) {
+    static void handleAppend(Raft raft, Message m) {
         var log = raft.log;
         if (m.index() < log.committed()) {
             // What is committed matches in any case; no need to look.
-            accept(raft, m, log.committed());
+            acknowledge(raft, m, log.committed());
             return;
         }
         long matched =
                 log.maybeAppend(new EntryId(m.logTerm(), m.index()), m.entries(), m.commit());
         if (matched >= 0) {
-            accept(raft, m, matched);
+            acknowledge(raft, m, matched);
             return;
         }
-        raft.trace.debug(
+        raft.logger.debug(
                 "%x [logterm: %d, index: %d] rejected MsgApp [logterm: %d, index: %d] from %x",
                 raft.id, log.termOrZero(m.index()), m.index(), m.logTerm(), m.index(), m.from());
         // Lets the leader skip at once all that cannot match, instead of an index per round trip
         // (the end of Raft §5.3).
         var hint = log.findConflictByTerm(Math.min(m.index(), log.lastIndex()), m.logTerm());
-        raft.send(Messages.appendRejected(m.from(), raft.id, raft.term, m.index(), hint));
+        raft.send(MessageFactory.appendRejected(m.from(), raft.id, raft.term, m.index(), hint));
     }
 
-    private static void accept(Raft raft, Message append, long matched) {
+    private static void acknowledge(Raft raft, Message append, long matched) {
         if (append.isCommitNotice()) return;
-        raft.send(Messages.appendAccepted(append.from(), raft.id, raft.term, matched));
+        raft.send(MessageFactory.appendAccepted(append.from(), raft.id, raft.term, matched));
     }
 
-    static void heartbeat(Raft raft, Message m) {
+    static void handleHeartbeat(Raft raft, Message m) {
         raft.log.commitTo(m.commit());
-        raft.send(Messages.heartbeatAnswer(m.from(), raft.id, raft.term, m.context()));
+        raft.send(MessageFactory.heartbeatResponse(m.from(), raft.id, raft.term, m.context()));
     }
 
     /** Replaces log and state by a snapshot, unless this member is as far already. */
-    static void snapshot(Raft raft, Message m) {
+    static void handleSnapshot(Raft raft, Message m) {
         var snapshot = m.snapshot() == null ? Snapshot.NONE : m.snapshot();
         boolean restored = restore(raft, snapshot);
-        raft.trace.info(
+        raft.logger.info(
                 "%x [commit: %d] %s snapshot [index: %d, term: %d]",
                 raft.id,
                 raft.log.committed(),
@@ -121,14 +128,14 @@ final class Follower implements RoleSteps {
                 snapshot.index(),
                 snapshot.term());
         long matched = restored ? raft.log.lastIndex() : raft.log.committed();
-        raft.send(Messages.appendAccepted(m.from(), raft.id, raft.term, matched));
+        raft.send(MessageFactory.appendAccepted(m.from(), raft.id, raft.term, matched));
     }
 
     private static boolean restore(Raft raft, Snapshot snapshot) {
         var log = raft.log;
         if (snapshot.index() <= log.committed()) return false;
         if (!snapshot.conf().contains(raft.id)) {
-            raft.trace.warn(
+            raft.logger.warn(
                     "%x attempted to restore snapshot but it is not in the ConfState %s;"
                             + " should never happen",
                     raft.id, snapshot.conf());
@@ -137,7 +144,7 @@ final class Follower implements RoleSteps {
         var last = log.lastEntryId();
         if (log.matches(new EntryId(snapshot.term(), snapshot.index()))) {
             // The log has it all: the snapshot only says that it is committed.
-            raft.trace.info(
+            raft.logger.info(
                     "%x [commit: %d, lastindex: %d, lastterm: %d] fast-forwarded commit to snapshot"
                             + " [index: %d, term: %d]",
                     raft.id,
@@ -150,8 +157,8 @@ final class Follower implements RoleSteps {
             return false;
         }
         log.restore(snapshot);
-        raft.overtakeMembership(snapshot.conf());
-        raft.trace.info(
+        raft.adoptSnapshotMembership(snapshot.conf());
+        raft.logger.info(
                 "%x [commit: %d, lastindex: %d, lastterm: %d] restored snapshot"
                         + " [index: %d, term: %d]",
                 raft.id,
@@ -167,47 +174,49 @@ final class Follower implements RoleSteps {
 
     private void forwardProposal(Message m) throws ProposalDroppedException {
         if (raft.leader == Raft.NONE) {
-            raft.trace.info("%x no leader at term %d; dropping proposal", raft.id, raft.term);
+            raft.logger.info("%x no leader at term %d; dropping proposal", raft.id, raft.term);
             throw new ProposalDroppedException();
         }
         if (raft.config.disableProposalForwarding()) {
-            raft.trace.info(
+            raft.logger.info(
                     "%x not forwarding to leader %x at term %d; dropping proposal",
                     raft.id, raft.leader, raft.term);
             throw new ProposalDroppedException();
         }
-        raft.send(Messages.propose(raft.leader, sender(m), m.entries()));
+        raft.send(MessageFactory.propose(raft.leader, sender(m), m.entries()));
     }
 
     private void forwardTransfer(Message m) {
         if (raft.leader == Raft.NONE) {
-            raft.trace.info(
+            raft.logger.info(
                     "%x no leader at term %d; dropping leader transfer msg", raft.id, raft.term);
             return;
         }
         // The sender stays: it names who is to lead.
-        raft.send(Messages.plain(MessageType.TRANSFER_LEADER, raft.leader, m.from(), raft.term));
+        raft.send(
+                MessageFactory.plain(
+                        MessageType.TRANSFER_LEADER, raft.leader, m.from(), raft.term));
     }
 
     private void forwardRead(Message m) {
         if (raft.leader == Raft.NONE) {
-            raft.trace.info(
+            raft.logger.info(
                     "%x no leader at term %d; dropping index reading msg", raft.id, raft.term);
             return;
         }
         // A member speaks for itself only, not for one whose request it passes on.
-        long followedTerm = raft.config.shortcuts() && sender(m) == raft.id ? raft.term : 0;
-        raft.send(Messages.readIndex(raft.leader, sender(m), followedTerm, m.entries()));
+        long senderTerm = raft.config.reduceMessages() && sender(m) == raft.id ? raft.term : 0;
+        raft.send(MessageFactory.readIndex(raft.leader, sender(m), senderTerm, m.entries()));
     }
 
     private long sender(Message m) {
         return m.from() == Raft.NONE ? raft.id : m.from();
     }
 
-    private void readAnswered(Message m) {
+    private void handleReadIndexResponse(Message m) {
         List<Entry> contexts = m.entries();
         if (contexts.size() != 1) {
-            raft.trace.error(
+            raft.logger.error(
                     "%x invalid format of MsgReadIndexResp from %x, entries count: %d",
                     raft.id, m.from(), contexts.size());
             return;
@@ -218,9 +227,9 @@ final class Follower implements RoleSteps {
     private void forgetLeader() {
         if (raft.config.readMode() == RaftConfig.ReadMode.LEASE_BASED) {
             // Then this member could vote, and the leader's lease would be worth nothing.
-            raft.trace.error("ignoring MsgForgetLeader due to ReadOnlyLeaseBased");
+            raft.logger.error("ignoring MsgForgetLeader due to ReadOnlyLeaseBased");
         } else if (raft.leader != Raft.NONE) {
-            raft.trace.info("%x forgetting leader %x at term %d", raft.id, raft.leader, raft.term);
+            raft.logger.info("%x forgetting leader %x at term %d", raft.id, raft.leader, raft.term);
             raft.leader = Raft.NONE;
         }
     }

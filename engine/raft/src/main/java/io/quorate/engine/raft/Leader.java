@@ -1,20 +1,32 @@
 package io.quorate.engine.raft;
 
+import io.quorate.engine.raft.confchange.ConfChange;
+import io.quorate.engine.raft.confchange.ConfChangeCodec;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryId;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageFactory;
+import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.raft.protocol.Snapshot;
+import io.quorate.engine.raft.quorum.VoteResult;
+import io.quorate.engine.raft.tracker.Progress;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
 /** The member that appends to the log and replicates it (Raft §5.3, figure 2 "Leaders"). */
-final class Leader implements RoleSteps {
+final class Leader implements RoleHandler {
     private static final byte[] NO_DATA = new byte[0];
 
     private final Raft raft;
     private final RaftLogView log;
-    private final Tracer trace;
+    private final FormattingLogger logger;
     private final ReadOnly readOnly = new ReadOnly();
 
     /** Reads that came before this leader knew what is committed; see {@link #readIndex}. */
-    private List<Message> earlyReads = new ArrayList<>();
+    private List<Message> pendingReads = new ArrayList<>();
 
     /**
      * Index at or after the last membership change in the log. The next one is taken only when this
@@ -34,12 +46,12 @@ final class Leader implements RoleSteps {
     Leader(Raft raft) {
         this.raft = raft;
         this.log = raft.log;
-        this.trace = raft.trace;
+        this.logger = raft.logger;
     }
 
     @Override
-    public Role role() {
-        return Role.LEADER;
+    public RaftRole role() {
+        return RaftRole.LEADER;
     }
 
     long transferee() {
@@ -66,8 +78,8 @@ final class Leader implements RoleSteps {
         if (raft.electionElapsed >= raft.config.electionTicks()) {
             raft.electionElapsed = 0;
             if (raft.config.checkQuorum()) checkQuorum();
-            if (raft.steps != this) return;
-            giveUpTransfer();
+            if (raft.roleHandler != this) return;
+            abortTransfer();
         }
         if (heartbeatElapsed >= raft.config.heartbeatTicks()) {
             heartbeatElapsed = 0;
@@ -104,31 +116,31 @@ final class Leader implements RoleSteps {
                     STORAGE_APPLY_RESP -> {
                 var member = raft.tracker.get(m.from());
                 if (member == null) {
-                    trace.debug("%x no progress available for %x", raft.id, m.from());
+                    logger.debug("%x no progress available for %x", raft.id, m.from());
                 } else {
-                    stepMember(m, member);
+                    stepFromMember(m, member);
                 }
             }
         }
     }
 
-    private void stepMember(Message m, Progress member) {
+    private void stepFromMember(Message m, Progress member) {
         switch (m.type()) {
             case APP_RESP -> {
                 if (m.index() > log.lastIndex()) {
-                    trace.warn(
+                    logger.warn(
                             "%x ignored MsgAppResp from %x beyond the end of the log",
                             raft.id, m.from());
                     return;
                 }
                 member.setRecentlyActive(true);
-                if (m.reject()) appendRejected(m, member);
-                else appendAccepted(m, member);
+                if (m.reject()) handleAppendRejected(m, member);
+                else handleAppendAccepted(m, member);
             }
-            case HEARTBEAT_RESP -> heartbeatAnswered(m, member);
-            case UNREACHABLE -> unreachable(m, member);
-            case SNAP_STATUS -> snapshotReported(m, member);
-            case TRANSFER_LEADER -> transfer(member);
+            case HEARTBEAT_RESP -> handleHeartbeatResponse(m, member);
+            case UNREACHABLE -> handleUnreachable(m, member);
+            case SNAP_STATUS -> handleSnapshotStatus(m, member);
+            case TRANSFER_LEADER -> handleTransferLeader(member);
             case HUP,
                     BEAT,
                     PROP,
@@ -160,17 +172,17 @@ final class Leader implements RoleSteps {
         // A leader that was removed carries on until it steps down, but takes nothing new.
         if (raft.tracker.get(raft.id) == null) throw new ProposalDroppedException();
         if (transferee != Raft.NONE) {
-            trace.debug(
+            logger.debug(
                     "%x [term %d] transfer leadership to %x is in progress; dropping proposal",
                     raft.id, raft.term, transferee);
             throw new ProposalDroppedException();
         }
-        if (!appendEntries(checkedEntries(m.entries()))) throw new ProposalDroppedException();
+        if (!appendEntries(validateConfChanges(m.entries()))) throw new ProposalDroppedException();
         broadcastAppend();
     }
 
     /** The entries, with membership changes that cannot be made now replaced by empty ones. */
-    private List<Entry> checkedEntries(List<Entry> proposed) {
+    private List<Entry> validateConfChanges(List<Entry> proposed) {
         var checked = proposed;
         for (int i = 0; i < proposed.size(); i++) {
             var entry = proposed.get(i);
@@ -190,14 +202,14 @@ final class Leader implements RoleSteps {
         try {
             change = ConfChangeCodec.decode(entry);
         } catch (IllegalArgumentException e) {
-            trace.warn("%x ignoring conf change: %s", raft.id, e.getMessage());
+            logger.warn("%x ignoring conf change: %s", raft.id, e.getMessage());
             return false;
         }
-        var refusal = refusal(change);
-        if (refusal.isEmpty() || raft.config.disableConfChangeValidation()) return true;
-        trace.info(
+        var rejection = rejectionReason(change);
+        if (rejection.isEmpty() || raft.config.disableConfChangeValidation()) return true;
+        logger.info(
                 "%x ignoring conf change %s at config %s: %s",
-                raft.id, change.describe(), raft.tracker.membership(), refusal);
+                raft.id, change.describe(), raft.tracker.membership(), rejection);
         return false;
     }
 
@@ -205,7 +217,7 @@ final class Leader implements RoleSteps {
      * Why this change cannot be made now, or "". Best effort: the membership that counts is the one
      * at the time of apply.
      */
-    private String refusal(ConfChange change) {
+    private String rejectionReason(ConfChange change) {
         boolean joint = raft.tracker.membership().voters().isJoint();
         if (pendingConfIndex > log.applied()) {
             return "possible unapplied conf change at index %d (applied to %d)"
@@ -221,11 +233,11 @@ final class Leader implements RoleSteps {
     /** Appends to this member's own log; false when too much waits for commit. */
     private boolean appendEntries(List<Entry> proposed) {
         long bytes = Entry.dataBytes(proposed);
-        long bound = raft.config.maxUncommittedBytes();
+        long limit = raft.config.maxUncommittedBytes();
         // Into an empty backlog anything goes, or a large proposal could never be made; and an
         // empty entry always goes, for the first of a term and the leave-joint must get through.
-        if (bound > 0 && uncommittedBytes > 0 && bytes > 0 && uncommittedBytes + bytes > bound) {
-            trace.warn(
+        if (limit > 0 && uncommittedBytes > 0 && bytes > 0 && uncommittedBytes + bytes > limit) {
+            logger.warn(
                     "%x appending new entries to log would exceed uncommitted entry size limit;"
                             + " dropping proposal",
                     raft.id);
@@ -240,12 +252,12 @@ final class Leader implements RoleSteps {
         }
         long last = log.append(entries);
         // Its own acknowledgement, which waits for its own disk.
-        raft.send(Messages.appendAccepted(raft.id, raft.id, raft.term, last));
+        raft.send(MessageFactory.appendAccepted(raft.id, raft.id, raft.term, last));
         return true;
     }
 
     /** Frees the share of the backlog that these entries took. */
-    void committedBytesApplied(List<Entry> entries) {
+    void reduceUncommittedBytes(List<Entry> entries) {
         // Entries of earlier terms were never counted, so this may undershoot.
         uncommittedBytes = Math.max(uncommittedBytes - Entry.dataBytes(entries), 0);
     }
@@ -267,14 +279,14 @@ final class Leader implements RoleSteps {
 
     /**
      * Tells the commit index. A member that was sent all entries has nothing to answer that it does
-     * not answer to those; should that be lost, {@link #heartbeatAnswered} asks again.
+     * not answer to those; should that be lost, {@link #handleHeartbeatResponse} asks again.
      */
     private void sendCommit(Progress member) {
         boolean sentAll =
                 member.state() == Progress.State.REPLICATE && member.next() > log.lastIndex();
-        if (raft.config.shortcuts() && sentAll && !member.isPaused()) {
+        if (raft.config.reduceMessages() && sentAll && !member.isPaused()) {
             raft.send(
-                    Messages.commitNotice(
+                    MessageFactory.commitNotice(
                             member.id, raft.id, raft.term, log.lastEntryId(), log.committed()));
             member.sentCommit(log.committed());
         } else {
@@ -299,7 +311,7 @@ final class Leader implements RoleSteps {
         }
         if (entries.isEmpty() && !evenIfEmpty) return false;
         raft.send(
-                Messages.append(
+                MessageFactory.append(
                         member.id,
                         raft.id,
                         raft.term,
@@ -313,14 +325,15 @@ final class Leader implements RoleSteps {
 
     private boolean sendSnapshot(Progress member) {
         if (!member.isRecentlyActive()) {
-            trace.debug("ignore sending snapshot to %x since it is not recently active", member.id);
+            logger.debug(
+                    "ignore sending snapshot to %x since it is not recently active", member.id);
             return false;
         }
         Snapshot snapshot;
         try {
             snapshot = log.snapshot();
         } catch (LogStorage.SnapshotPendingException e) {
-            trace.debug(
+            logger.debug(
                     "%x failed to send snapshot to %x because snapshot is temporarily unavailable",
                     raft.id, member.id);
             return false;
@@ -328,7 +341,7 @@ final class Leader implements RoleSteps {
         if (snapshot.isEmpty()) {
             throw new IllegalStateException("the log is compacted, but storage has no snapshot");
         }
-        trace.debug(
+        logger.debug(
                 "%x [firstindex: %d, commit: %d] sent snapshot[index: %d, term: %d] to %x [%s]",
                 raft.id,
                 log.firstIndex(),
@@ -338,14 +351,14 @@ final class Leader implements RoleSteps {
                 member.id,
                 member);
         member.becomeSnapshot(snapshot.index());
-        trace.debug(
+        logger.debug(
                 "%x paused sending replication messages to %x [%s]", raft.id, member.id, member);
-        raft.send(Messages.snapshot(member.id, raft.id, raft.term, snapshot));
+        raft.send(MessageFactory.snapshot(member.id, raft.id, raft.term, snapshot));
         return true;
     }
 
-    private void appendRejected(Message m, Progress member) {
-        trace.debug(
+    private void handleAppendRejected(Message m, Progress member) {
+        logger.debug(
                 "%x received MsgAppResp(rejected, hint: (index %d, term %d)) from %x for index %d",
                 raft.id, m.rejectHint(), m.logTerm(), m.from(), m.index());
         long nextProbe = m.rejectHint();
@@ -355,17 +368,17 @@ final class Leader implements RoleSteps {
             // term at least.
             nextProbe = log.findConflictByTerm(m.rejectHint(), m.logTerm()).index();
         }
-        if (!member.maybeDecrease(m.index(), nextProbe)) return;
-        trace.debug("%x decreased progress of %x to [%s]", raft.id, m.from(), member);
+        if (!member.maybeDecrementTo(m.index(), nextProbe)) return;
+        logger.debug("%x decreased progress of %x to [%s]", raft.id, m.from(), member);
         if (member.state() == Progress.State.REPLICATE) member.becomeProbe();
         sendAppend(member, true);
     }
 
-    private void appendAccepted(Message m, Progress member) {
-        boolean news = member.maybeUpdate(m.index());
+    private void handleAppendAccepted(Message m, Progress member) {
+        boolean advanced = member.maybeUpdate(m.index());
         // An answer that repeats what is known still ends a probe.
         boolean probed = member.match() == m.index() && member.state() == Progress.State.PROBE;
-        if (!news && !probed) return;
+        if (!advanced && !probed) return;
         switch (member.state()) {
             case PROBE -> member.becomeReplicate();
             case REPLICATE -> member.inflights().freeUpTo(m.index());
@@ -373,7 +386,7 @@ final class Leader implements RoleSteps {
                 // Wherever a snapshot came from and whatever its index: it is enough that the log
                 // continues it.
                 if (member.match() + 1 >= log.firstIndex()) {
-                    trace.debug(
+                    logger.debug(
                             "%x recovered from needing snapshot, resumed sending replication"
                                     + " messages to %x [%s]",
                             raft.id, m.from(), member);
@@ -382,18 +395,19 @@ final class Leader implements RoleSteps {
                 }
             }
         }
-        boolean other = member.id != raft.id;
+        boolean remote = member.id != raft.id;
         if (maybeCommit()) {
-            releaseEarlyReads();
+            releasePendingReads();
             broadcastCommit();
-        } else if (other && member.canBumpCommit(log.committed())) {
+        } else if (remote && member.canBumpCommit(log.committed())) {
             sendCommit(member);
         }
-        if (!other) return;
+        if (!remote) return;
         // The answer may have made room in the window for more than one message.
         while (sendAppend(member, false)) {}
         if (member.id == transferee && member.match() == log.lastIndex()) {
-            trace.info("%x sent MsgTimeoutNow to %x after received MsgAppResp", raft.id, member.id);
+            logger.info(
+                    "%x sent MsgTimeoutNow to %x after received MsgAppResp", raft.id, member.id);
             sendTimeoutNow();
         }
     }
@@ -403,19 +417,19 @@ final class Leader implements RoleSteps {
         return log.maybeCommit(new EntryId(raft.term, raft.tracker.committedIndex()));
     }
 
-    private void unreachable(Message m, Progress member) {
+    private void handleUnreachable(Message m, Progress member) {
         // What is in flight is probably lost.
         if (member.state() == Progress.State.REPLICATE) member.becomeProbe();
-        trace.debug(
+        logger.debug(
                 "%x failed to send message to %x because it is unreachable [%s]",
                 raft.id, m.from(), member);
     }
 
-    private void snapshotReported(Message m, Progress member) {
+    private void handleSnapshotStatus(Message m, Progress member) {
         if (member.state() != Progress.State.SNAPSHOT) return;
         if (m.reject()) member.snapshotFailed();
         else member.becomeProbe();
-        trace.debug(
+        logger.debug(
                 "%x snapshot %s, resumed sending replication messages to %x [%s]",
                 raft.id, m.reject() ? "failed" : "succeeded", m.from(), member);
         // After success the member's own answer is awaited, after failure the next heartbeat.
@@ -425,17 +439,17 @@ final class Leader implements RoleSteps {
     // ---------------------------------------------------------------- heartbeats, check-quorum
 
     private void broadcastHeartbeat() {
-        var round = readOnly.round();
+        var round = readOnly.heartbeatContext();
         for (var member : raft.tracker.members()) {
             if (member.id == raft.id) continue;
             // Never past what matches: the member could commit an entry it does not share.
             long commit = Math.min(member.match(), log.committed());
-            raft.send(Messages.heartbeat(member.id, raft.id, raft.term, commit, round));
+            raft.send(MessageFactory.heartbeat(member.id, raft.id, raft.term, commit, round));
             member.sentCommit(commit);
         }
     }
 
-    private void heartbeatAnswered(Message m, Progress member) {
+    private void handleHeartbeatResponse(Message m, Progress member) {
         member.setRecentlyActive(true);
         member.resumeAppends();
         // Also to a member that has everything but is probed: its answer ends the probing.
@@ -444,14 +458,14 @@ final class Leader implements RoleSteps {
         }
         if (m.context().length == 0) return;
         readOnly.acknowledge(m.from(), m.context());
-        answerConfirmedReads();
+        respondToConfirmedReads();
     }
 
     /** Steps down when no majority was heard of since the last time (dissertation §6.2). */
     private void checkQuorum() {
         var members = raft.tracker.members();
         if (!raft.tracker.isQuorumActive()) {
-            trace.warn("%x stepped down to follower since quorum is not active", raft.id);
+            logger.warn("%x stepped down to follower since quorum is not active", raft.id);
             raft.becomeFollower(raft.term, Raft.NONE);
         }
         for (var member : members) {
@@ -466,7 +480,7 @@ final class Leader implements RoleSteps {
         // one of its own term. That goes for a single voter too: the commit index it restarted
         // with may be older than what it acknowledged.
         if (!hasCommittedInTerm()) {
-            earlyReads.add(m);
+            pendingReads.add(m);
         } else {
             confirmRead(m);
         }
@@ -477,16 +491,16 @@ final class Leader implements RoleSteps {
     }
 
     private void confirmRead(Message m) {
-        boolean sure =
+        boolean confirmed =
                 raft.tracker.isSingleton()
                         || raft.config.readMode() == RaftConfig.ReadMode.LEASE_BASED
                         || isConfirmedBySender(m);
-        if (sure) {
-            answerRead(m, log.committed());
+        if (confirmed) {
+            respondToRead(m, log.committed());
             return;
         }
         readOnly.add(m, log.committed());
-        readOnly.acknowledge(raft.id, readOnly.round());
+        readOnly.acknowledge(raft.id, readOnly.heartbeatContext());
         broadcastHeartbeat();
     }
 
@@ -497,64 +511,66 @@ final class Leader implements RoleSteps {
      */
     private boolean isConfirmedBySender(Message request) {
         if (request.logTerm() != raft.term || request.from() == raft.id) return false;
-        var both = Map.of(raft.id, true, request.from(), true);
-        return raft.tracker.membership().voters().voteResult(both) == VoteResult.WON;
+        var acks = Map.of(raft.id, true, request.from(), true);
+        return raft.tracker.membership().voters().voteResult(acks) == VoteResult.WON;
     }
 
-    private void releaseEarlyReads() {
-        if (earlyReads.isEmpty() || !hasCommittedInTerm()) return;
-        var reads = earlyReads;
-        earlyReads = new ArrayList<>();
+    private void releasePendingReads() {
+        if (pendingReads.isEmpty() || !hasCommittedInTerm()) return;
+        var reads = pendingReads;
+        pendingReads = new ArrayList<>();
         reads.forEach(this::confirmRead);
     }
 
-    private void answerConfirmedReads() {
+    private void respondToConfirmedReads() {
         for (var read : readOnly.takeConfirmed(raft.tracker.membership().voters())) {
-            answerRead(read.request(), read.index());
+            respondToRead(read.request(), read.index());
         }
     }
 
-    private void answerRead(Message request, long index) {
+    private void respondToRead(Message request, long index) {
         var context = request.entries();
         if (request.from() == Raft.NONE || request.from() == raft.id) {
             raft.readStates.add(new ReadState(index, context.getFirst().data()));
         } else {
-            raft.send(Messages.readIndexAnswer(request.from(), raft.id, raft.term, index, context));
+            raft.send(
+                    MessageFactory.readIndexResponse(
+                            request.from(), raft.id, raft.term, index, context));
         }
     }
 
     // ---------------------------------------------------------------- transfer (§3.10)
 
-    private void transfer(Progress member) {
+    private void handleTransferLeader(Progress member) {
         if (member.isLearner()) {
-            trace.debug("%x is learner. Ignored transferring leadership", raft.id);
+            logger.debug("%x is learner. Ignored transferring leadership", raft.id);
             return;
         }
         if (transferee != Raft.NONE) {
             if (transferee == member.id) {
-                trace.info(
+                logger.info(
                         "%x [term %d] transfer leadership to %x is in progress, ignores request to"
                                 + " same node %x",
                         raft.id, raft.term, member.id, member.id);
                 return;
             }
-            trace.info(
+            logger.info(
                     "%x [term %d] abort previous transferring leadership to %x",
                     raft.id, raft.term, transferee);
             transferee = Raft.NONE;
         }
         if (member.id == raft.id) {
-            trace.debug("%x is already leader. Ignored transferring leadership to self", raft.id);
+            logger.debug("%x is already leader. Ignored transferring leadership to self", raft.id);
             return;
         }
-        trace.info(
+        logger.info(
                 "%x [term %d] starts to transfer leadership to %x", raft.id, raft.term, member.id);
         // It has one election time-out from now.
         raft.electionElapsed = 0;
         transferee = member.id;
         if (member.match() == log.lastIndex()) {
             sendTimeoutNow();
-            trace.info(
+            logger.info(
                     "%x sends MsgTimeoutNow to %x immediately as %x already has up-to-date log",
                     raft.id, member.id, member.id);
         } else {
@@ -563,15 +579,15 @@ final class Leader implements RoleSteps {
     }
 
     /** A transfer that takes longer than an election time-out will not happen. */
-    private void giveUpTransfer() {
+    private void abortTransfer() {
         if (transferee == Raft.NONE) return;
         transferee = Raft.NONE;
         // The transfer may have been in the way of it.
-        leaveJointIfDue();
+        maybeLeaveJoint();
     }
 
     private void sendTimeoutNow() {
-        raft.send(Messages.plain(MessageType.TIMEOUT_NOW, transferee, raft.id, raft.term));
+        raft.send(MessageFactory.plain(MessageType.TIMEOUT_NOW, transferee, raft.id, raft.term));
     }
 
     // ---------------------------------------------------------------- membership (Raft §6)
@@ -585,7 +601,7 @@ final class Leader implements RoleSteps {
         }
         // Fewer votes may be needed now for what is in the log, and for reads that wait.
         if (maybeCommit()) {
-            releaseEarlyReads();
+            releasePendingReads();
             broadcastAppend();
         } else {
             // New members need not wait for the next heartbeat.
@@ -593,12 +609,12 @@ final class Leader implements RoleSteps {
                 if (member.id != raft.id) sendAppend(member, false);
             }
         }
-        answerConfirmedReads();
+        respondToConfirmedReads();
         if (!raft.tracker.membership().voters().contains(transferee)) transferee = Raft.NONE;
     }
 
     /** Proposes the end of a joint configuration that is to end by itself, once it is applied. */
-    void leaveJointIfDue() {
+    void maybeLeaveJoint() {
         if (!raft.tracker.membership().autoLeave() || log.applied() < pendingConfIndex) return;
         var entry =
                 new Entry(
@@ -607,13 +623,13 @@ final class Leader implements RoleSteps {
                         EntryType.CONF_CHANGE_V2,
                         ConfChangeCodec.encode(ConfChange.LEAVE_JOINT));
         try {
-            propose(Messages.propose(raft.id, raft.id, List.of(entry)));
-            trace.info(
+            propose(MessageFactory.propose(raft.id, raft.id, List.of(entry)));
+            logger.info(
                     "initiating automatic transition out of joint configuration %s",
                     raft.tracker.membership());
         } catch (ProposalDroppedException e) {
             // A transfer is running. Either the next leader does it, or this one when it is over.
-            trace.debug(
+            logger.debug(
                     "not initiating automatic transition out of joint configuration %s: %s",
                     raft.tracker.membership(), e.getMessage());
         }

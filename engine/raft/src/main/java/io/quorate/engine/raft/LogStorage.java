@@ -1,5 +1,10 @@
 package io.quorate.engine.raft;
 
+import io.quorate.engine.raft.protocol.ConfState;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.HardState;
+import io.quorate.engine.raft.protocol.Snapshot;
+
 import java.util.List;
 
 /**

@@ -1,5 +1,17 @@
 package io.quorate.engine.raft;
 
+import io.quorate.engine.raft.confchange.ConfChange;
+import io.quorate.engine.raft.confchange.ConfChanger;
+import io.quorate.engine.raft.protocol.ConfState;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryId;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.raft.protocol.HardState;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageFactory;
+import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.raft.tracker.ProgressTracker;
+
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -32,7 +44,7 @@ import java.util.List;
  * once. A member's own vote and its own acknowledgement take the same way, so that a leader never
  * counts itself before its own disk has spoken (dissertation §10.2.1).
  */
-final class Raft {
+public final class Raft {
     static final long NONE = 0;
 
     /** Context of a VOTE that the old leader asked for; it is heard even within its lease. */
@@ -47,10 +59,10 @@ final class Raft {
         TRANSFER
     }
 
-    final RaftConfig config;
+    public final RaftConfig config;
     final long id;
-    final Tracer trace;
-    final RaftLogView log;
+    final FormattingLogger logger;
+    public final RaftLogView log;
 
     ProgressTracker tracker;
 
@@ -58,17 +70,17 @@ final class Raft {
      * The membership before the snapshot that is being put in place, or null. Entries that were
      * handed out for apply before the snapshot came are still made in it, not in the newer one.
      */
-    private ProgressTracker overtaken;
+    private ProgressTracker preSnapshotTracker;
 
     long term;
     long vote;
     long leader;
-    RoleSteps steps;
+    RoleHandler roleHandler;
 
     /** Ticks since the leader was heard of; on a leader, since the last check-quorum round. */
     int electionElapsed;
 
-    int randomizedElectionTicks;
+    public int randomizedElectionTicks;
 
     /** Messages to other members that may leave at once. */
     List<Message> messages = new ArrayList<>();
@@ -81,14 +93,14 @@ final class Raft {
     Raft(RaftConfig config) {
         this.config = config;
         this.id = config.id();
-        this.trace = new Tracer(config.trace());
+        this.logger = new FormattingLogger(config.logger());
         this.log =
                 new RaftLogView(
                         config.storage(),
                         config.maxCommittedBytesPerReady(),
                         config.applyUnstableEntries(),
-                        trace);
-        this.steps = new Follower(this);
+                        logger);
+        this.roleHandler = new Follower(this);
 
         var stored = config.storage().initialState();
         var last = log.lastEntryId();
@@ -97,7 +109,7 @@ final class Raft {
         vote = stored.hardState().vote();
         log.restart(stored.hardState().commit(), config.applied());
         becomeFollower(term, NONE);
-        trace.info(
+        logger.info(
                 "newRaft %x [peers: [%s], term: %d, commit: %d, applied: %d, lastindex: %d,"
                         + " lastterm: %d]",
                 id, peers(), term, log.committed(), log.applied(), last.index(), last.term());
@@ -112,8 +124,8 @@ final class Raft {
         return text.substring(1, text.length() - 1).replace(' ', ',');
     }
 
-    Role role() {
-        return steps.role();
+    RaftRole role() {
+        return roleHandler.role();
     }
 
     SoftState softState() {
@@ -125,7 +137,7 @@ final class Raft {
     }
 
     void tick() {
-        steps.tick();
+        roleHandler.tick();
     }
 
     // ---------------------------------------------------------------- messages in
@@ -139,9 +151,9 @@ final class Raft {
         }
         switch (m.type()) {
             case HUP -> hup(config.preVote() ? Campaign.PRE_ELECTION : Campaign.ELECTION);
-            case VOTE, PRE_VOTE -> answerVote(m);
-            case STORAGE_APPEND_RESP -> storageAppended(m, true);
-            case STORAGE_APPLY_RESP -> storageApplied(m);
+            case VOTE, PRE_VOTE -> handleVoteRequest(m);
+            case STORAGE_APPEND_RESP -> handleStorageAppendResponse(m, true);
+            case STORAGE_APPLY_RESP -> handleStorageApplyResponse(m);
             case BEAT,
                     PROP,
                     APP,
@@ -161,7 +173,7 @@ final class Raft {
                     STORAGE_APPEND,
                     STORAGE_APPLY,
                     FORGET_LEADER ->
-                    steps.step(m);
+                    roleHandler.step(m);
         }
     }
 
@@ -171,11 +183,11 @@ final class Raft {
      */
     private boolean stepHigherTerm(Message m) {
         boolean voteRequest = m.type() == MessageType.VOTE || m.type() == MessageType.PRE_VOTE;
-        if (voteRequest && !Arrays.equals(m.context(), TRANSFER) && hearsFromLeader()) {
+        if (voteRequest && !Arrays.equals(m.context(), TRANSFER) && inLeaderLease()) {
             // A member that lost touch, or was removed, must not depose a leader that works (Raft
             // §6).
             var last = log.lastEntryId();
-            trace.info(
+            logger.info(
                     "%x [logterm: %d, index: %d, vote: %x] ignored %s from %x"
                             + " [logterm: %d, index: %d] at term %d:"
                             + " lease is not expired (remaining ticks: %d)",
@@ -194,7 +206,7 @@ final class Raft {
         // A pre-vote is about a term that may never be; the same goes for its consent.
         if (m.type() == MessageType.PRE_VOTE) return true;
         if (m.type() == MessageType.PRE_VOTE_RESP && !m.reject()) return true;
-        trace.info(
+        logger.info(
                 "%x [term: %d] received a %s message with higher term from %x [term: %d]",
                 id, term, m.type().wireName(), m.from(), m.term());
         boolean fromLeader =
@@ -205,7 +217,7 @@ final class Raft {
         return true;
     }
 
-    private boolean hearsFromLeader() {
+    private boolean inLeaderLease() {
         return config.checkQuorum() && leader != NONE && electionElapsed < config.electionTicks();
     }
 
@@ -214,51 +226,53 @@ final class Raft {
         if (fromLeader && (config.checkQuorum() || config.preVote())) {
             // This member's higher term may be stuck: with check-quorum nobody answers its votes,
             // with pre-vote nobody follows its term. The answer shows the term to the old leader.
-            send(Messages.appendAccepted(m.from(), id, term, 0));
+            send(MessageFactory.appendAccepted(m.from(), id, term, 0));
         } else if (m.type() == MessageType.PRE_VOTE) {
             // Unanswered, a candidate of a lower term with the better log could wait for ever.
-            trace.info(
+            logger.info(
                     "%x [logterm: %d, index: %d, vote: %x] rejected %s from %x"
                             + " [logterm: %d, index: %d] at term %d",
                     voteArguments(m, log.lastEntryId()));
-            send(Messages.voteAnswer(MessageType.PRE_VOTE_RESP, m.from(), id, term, true));
+            send(MessageFactory.voteResponse(MessageType.PRE_VOTE_RESP, m.from(), id, term, true));
         } else if (m.type() == MessageType.STORAGE_APPEND_RESP) {
             // Entries of an older term may be about to be overwritten by a write on its way.
             if (m.index() != 0) {
-                trace.info(
+                logger.info(
                         "%x [term: %d] ignored entry appends from a %s message with lower term"
                                 + " [term: %d]",
                         id, term, m.type().wireName(), m.term());
             }
-            storageAppended(m, false);
+            handleStorageAppendResponse(m, false);
         } else {
-            trace.info(
+            logger.info(
                     "%x [term: %d] ignored a %s message with lower term from %x [term: %d]",
                     id, term, m.type().wireName(), m.from(), m.term());
         }
     }
 
-    private void storageAppended(Message m, boolean entriesCount) {
-        if (entriesCount && m.index() != 0) {
+    private void handleStorageAppendResponse(Message m, boolean markEntriesStable) {
+        if (markEntriesStable && m.index() != 0) {
             log.unstable().stableTo(new EntryId(m.logTerm(), m.index()));
         }
         // A snapshot holds committed state, which is good in any term.
         if (m.snapshot() != null && !m.snapshot().isEmpty()) {
             log.unstable().snapshotStable(m.snapshot().index());
-            if (log.unstable().snapshot() == null) overtaken = null;
+            if (log.unstable().snapshot() == null) preSnapshotTracker = null;
             appliedTo(m.snapshot().index(), 0);
         }
     }
 
-    private void storageApplied(Message m) {
+    private void handleStorageApplyResponse(Message m) {
         if (m.entries().isEmpty()) return;
         appliedTo(m.entries().getLast().index(), Entry.encodedBytes(m.entries()));
-        if (steps instanceof Leader leading) leading.committedBytesApplied(m.entries());
+        if (roleHandler instanceof Leader leaderRole) {
+            leaderRole.reduceUncommittedBytes(m.entries());
+        }
     }
 
     private void appliedTo(long index, long bytes) {
         log.appliedTo(Math.max(index, log.applied()), bytes);
-        if (steps instanceof Leader leading) leading.leaveJointIfDue();
+        if (roleHandler instanceof Leader leaderRole) leaderRole.maybeLeaveJoint();
     }
 
     // ---------------------------------------------------------------- messages out
@@ -311,56 +325,56 @@ final class Raft {
         for (var member : tracker.members()) member.reset(last + 1, member.id == id ? last : 0);
     }
 
-    void becomeFollower(long newTerm, long newLeader) {
+    public void becomeFollower(long newTerm, long newLeader) {
         reset(newTerm);
         leader = newLeader;
-        steps = new Follower(this);
-        trace.info("%x became follower at term %d", id, term);
+        roleHandler = new Follower(this);
+        logger.info("%x became follower at term %d", id, term);
     }
 
     private void becomeCandidate() {
-        assert role() != Role.LEADER : "invalid transition [leader -> candidate]";
+        assert role() != RaftRole.LEADER : "invalid transition [leader -> candidate]";
         reset(term + 1);
         vote = id;
-        steps = new Candidate(this, Role.CANDIDATE);
-        trace.info("%x became candidate at term %d", id, term);
+        roleHandler = new Candidate(this, RaftRole.CANDIDATE);
+        logger.info("%x became candidate at term %d", id, term);
     }
 
     private void becomePreCandidate() {
-        assert role() != Role.LEADER : "invalid transition [leader -> pre-candidate]";
+        assert role() != RaftRole.LEADER : "invalid transition [leader -> pre-candidate]";
         // Nothing is given away yet: term and vote stay (dissertation §9.6).
         tracker.resetVotes();
         leader = NONE;
-        steps = new Candidate(this, Role.PRE_CANDIDATE);
-        trace.info("%x became pre-candidate at term %d", id, term);
+        roleHandler = new Candidate(this, RaftRole.PRE_CANDIDATE);
+        logger.info("%x became pre-candidate at term %d", id, term);
     }
 
     void becomeLeader() {
-        assert role() == Role.CANDIDATE : "invalid transition [" + role() + " -> leader]";
+        assert role() == RaftRole.CANDIDATE : "invalid transition [" + role() + " -> leader]";
         reset(term);
         leader = id;
-        var leading = new Leader(this);
-        steps = leading;
-        leading.start();
-        trace.info("%x became leader at term %d", id, term);
-        leading.broadcastAppend();
+        var leaderRole = new Leader(this);
+        roleHandler = leaderRole;
+        leaderRole.start();
+        logger.info("%x became leader at term %d", id, term);
+        leaderRole.broadcastAppend();
     }
 
     // ---------------------------------------------------------------- elections (Raft §5.2)
 
     /** Starts an election, if this member can win one. */
     void hup(Campaign kind) {
-        if (role() == Role.LEADER) {
-            trace.debug("%x ignoring MsgHup because already leader", id);
+        if (role() == RaftRole.LEADER) {
+            logger.debug("%x ignoring MsgHup because already leader", id);
         } else if (!isPromotable()) {
-            trace.warn("%x is unpromotable and can not campaign", id);
+            logger.warn("%x is unpromotable and can not campaign", id);
         } else if (hasUnappliedConfChange()) {
-            trace.warn(
+            logger.warn(
                     "%x cannot campaign at term %d since there are still pending configuration"
                             + " changes to apply",
                     id, term);
         } else {
-            trace.info("%x is starting a new election at term %d", id, term);
+            logger.info("%x is starting a new election at term %d", id, term);
             campaign(kind);
         }
     }
@@ -388,70 +402,74 @@ final class Raft {
         long low = log.applied() + 1;
         long high = log.committed() + 1;
         while (low < high) {
-            List<Entry> page;
+            List<Entry> batch;
             try {
-                page = log.slice(low, high, config.maxCommittedBytesPerReady());
+                batch = log.slice(low, high, config.maxCommittedBytesPerReady());
             } catch (LogStorage.CompactedException e) {
                 throw new IllegalStateException(
                         "the log was compacted past what is applied (%d)".formatted(low - 1), e);
             }
-            for (var entry : page) if (entry.type() != EntryType.NORMAL) return true;
-            low += page.size();
+            for (var entry : batch) if (entry.type() != EntryType.NORMAL) return true;
+            low += batch.size();
         }
         return false;
     }
 
     /** Asks all voters for their vote, or for the promise of one. */
     void campaign(Campaign kind) {
-        boolean pre = kind == Campaign.PRE_ELECTION;
-        if (pre) becomePreCandidate();
+        boolean preVote = kind == Campaign.PRE_ELECTION;
+        if (preVote) becomePreCandidate();
         else becomeCandidate();
         // A pre-vote asks about the term that a real election would have.
-        long electionTerm = pre ? term + 1 : term;
-        var request = pre ? MessageType.PRE_VOTE : MessageType.VOTE;
+        long electionTerm = preVote ? term + 1 : term;
+        var request = preVote ? MessageType.PRE_VOTE : MessageType.VOTE;
         var context = kind == Campaign.TRANSFER ? TRANSFER : NO_CONTEXT;
         var voters = tracker.membership().voters().ids();
         for (int i = 0; i < voters.size(); i++) {
             long to = voters.get(i);
             if (to == id) {
                 // Its own vote counts when it is stable, like everybody's.
-                send(Messages.voteAnswer(answerTo(request), id, id, electionTerm, false));
+                send(
+                        MessageFactory.voteResponse(
+                                responseType(request), id, id, electionTerm, false));
                 continue;
             }
             var last = log.lastEntryId();
-            trace.info(
+            logger.info(
                     "%x [logterm: %d, index: %d] sent %s request to %x at term %d",
                     id, last.term(), last.index(), request.wireName(), to, term);
-            send(Messages.voteRequest(request, to, id, electionTerm, last, context));
+            send(MessageFactory.voteRequest(request, to, id, electionTerm, last, context));
         }
     }
 
-    private void answerVote(Message m) {
-        boolean pre = m.type() == MessageType.PRE_VOTE;
-        var answer = answerTo(m.type());
+    private void handleVoteRequest(Message m) {
+        boolean preVote = m.type() == MessageType.PRE_VOTE;
+        var response = responseType(m.type());
         var last = log.lastEntryId();
         // One vote per term (Raft §5.2), none for others while a leader of this term is known; a
         // pre-vote for a later term gives nothing away.
-        boolean free =
-                vote == m.from() || (vote == NONE && leader == NONE) || (pre && m.term() > term);
+        boolean canVote =
+                vote == m.from()
+                        || (vote == NONE && leader == NONE)
+                        || (preVote && m.term() > term);
         // Learners vote too: one may have been promoted without knowing it yet, and be needed.
-        if (free && log.isUpToDate(new EntryId(m.logTerm(), m.index()))) {
-            trace.info(
+        if (canVote && log.isUpToDate(new EntryId(m.logTerm(), m.index()))) {
+            logger.info(
                     "%x [logterm: %d, index: %d, vote: %x] cast %s for %x"
                             + " [logterm: %d, index: %d] at term %d",
                     voteArguments(m, last));
             // The term of the request: a pre-candidate would take an older one for outdated.
-            send(Messages.voteAnswer(answer, m.from(), id, m.term(), false));
-            if (!pre) {
+            send(MessageFactory.voteResponse(response, m.from(), id, m.term(), false));
+            if (!preVote) {
                 electionElapsed = 0;
                 vote = m.from();
             }
         } else {
-            trace.info(
+            logger.info(
                     "%x [logterm: %d, index: %d, vote: %x] rejected %s from %x"
                             + " [logterm: %d, index: %d] at term %d",
                     voteArguments(m, last));
-            send(Messages.voteAnswer(answer, m.from(), id, term, true));
+            send(MessageFactory.voteResponse(response, m.from(), id, term, true));
         }
     }
 
@@ -469,7 +487,7 @@ final class Raft {
         };
     }
 
-    private static MessageType answerTo(MessageType request) {
+    private static MessageType responseType(MessageType request) {
         return request == MessageType.PRE_VOTE ? MessageType.PRE_VOTE_RESP : MessageType.VOTE_RESP;
     }
 
@@ -477,22 +495,22 @@ final class Raft {
 
     /** Makes a committed membership change. */
     ConfState applyConfChange(ConfChange change) {
-        var from = overtaken != null ? overtaken : tracker;
+        var target = preSnapshotTracker != null ? preSnapshotTracker : tracker;
         try {
-            from.switchTo(ConfChanger.apply(from, log.lastIndex(), change));
-            if (from == tracker) membershipChanged();
-            return from.membership().toConfState();
-        } catch (ConfChanger.RefusedException e) {
+            target.switchTo(ConfChanger.apply(target, log.lastIndex(), change));
+            if (target == tracker) membershipChanged();
+            return target.membership().toConfState();
+        } catch (ConfChanger.InvalidChangeException e) {
             throw new IllegalArgumentException(
                     "membership change %s cannot be applied to %s: %s"
-                            .formatted(change.describe(), from.membership(), e.getMessage()),
+                            .formatted(change.describe(), target.membership(), e.getMessage()),
                     e);
         }
     }
 
     /** Takes the membership of a snapshot whose state is yet to be put in place. */
-    void overtakeMembership(ConfState conf) {
-        if (overtaken == null) overtaken = tracker;
+    void adoptSnapshotMembership(ConfState conf) {
+        if (preSnapshotTracker == null) preSnapshotTracker = tracker;
         restoreMembership(conf);
     }
 
@@ -500,7 +518,7 @@ final class Raft {
         tracker = newTracker();
         try {
             ConfChanger.restore(tracker, log.lastIndex(), conf);
-        } catch (ConfChanger.RefusedException e) {
+        } catch (ConfChanger.InvalidChangeException e) {
             throw new IllegalStateException("unable to restore " + conf + ": " + e.getMessage(), e);
         }
         membershipChanged();
@@ -511,7 +529,7 @@ final class Raft {
     }
 
     private void membershipChanged() {
-        trace.info("%x switched to configuration %s", id, tracker.membership());
-        if (steps instanceof Leader leading) leading.membershipChanged();
+        logger.info("%x switched to configuration %s", id, tracker.membership());
+        if (roleHandler instanceof Leader leaderRole) leaderRole.membershipChanged();
     }
 }

@@ -26,7 +26,7 @@ import java.util.random.RandomGenerator;
  * @param disableProposalForwarding whether followers drop proposals instead of forwarding them
  * @param stepDownOnRemoval whether a leader that left the voters steps down
  * @param random draws the election time-outs
- * @param trace sink for what happens, for transcripts and logs; never null
+ * @param logger sink for what happens, for transcripts and logs; never null
  * @param readMode how read indexes are confirmed
  * @param disableConfChangeValidation whether membership changes enter the log unchecked; only for
  *     callers that serialise and check them on their own
@@ -34,9 +34,9 @@ import java.util.random.RandomGenerator;
  *     this member, in the same {@link Ready} that stores them. Only without asynchronous storage
  *     writes, and only for callers that apply after they stored. Off by default: then whatever was
  *     applied here is in the log here
- * @param shortcuts whether this member spares messages that etcd's Raft sends (ADR 28): it asks for
- *     no answer to a new commit index, and its requests for a read index count as answers to a
- *     heartbeat. Members with and without go together
+ * @param reduceMessages whether this member spares messages that etcd's Raft sends (ADR 28): it
+ *     asks for no answer to a new commit index, and its requests for a read index count as answers
+ *     to a heartbeat. Members with and without go together
  */
 public record RaftConfig(
         long id,
@@ -55,11 +55,11 @@ public record RaftConfig(
         boolean disableProposalForwarding,
         boolean stepDownOnRemoval,
         RandomGenerator random,
-        Trace trace,
+        RaftLogger logger,
         ReadMode readMode,
         boolean disableConfChangeValidation,
         boolean applyUnstableEntries,
-        boolean shortcuts) {
+        boolean reduceMessages) {
     /** How a leader makes sure that it still leads before it answers a read (§6.4). */
     public enum ReadMode {
         /** A majority answers a heartbeat sent after the read arrived. */
@@ -74,7 +74,7 @@ public record RaftConfig(
     public RaftConfig {
         Objects.requireNonNull(storage);
         Objects.requireNonNull(random);
-        Objects.requireNonNull(trace);
+        Objects.requireNonNull(logger);
         Objects.requireNonNull(readMode);
         check(id != 0, "id must not be 0");
         check(!RawNode.isLocalTarget(id), "id must not be that of a local target");
@@ -120,7 +120,7 @@ public record RaftConfig(
             boolean disableProposalForwarding,
             boolean stepDownOnRemoval,
             RandomGenerator random,
-            Trace trace) {
+            RaftLogger logger) {
         this(
                 id,
                 electionTicks,
@@ -138,14 +138,14 @@ public record RaftConfig(
                 disableProposalForwarding,
                 stepDownOnRemoval,
                 random,
-                trace,
+                logger,
                 ReadMode.SAFE,
                 false,
                 false,
                 true);
     }
 
-    private static void check(boolean good, String message) {
-        if (!good) throw new IllegalArgumentException(message);
+    private static void check(boolean condition, String message) {
+        if (!condition) throw new IllegalArgumentException(message);
     }
 }

@@ -1,5 +1,9 @@
 package io.quorate.engine.raft;
 
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryId;
+import io.quorate.engine.raft.protocol.Snapshot;
+
 import java.util.ArrayList;
 import java.util.List;
 
@@ -12,15 +16,15 @@ import java.util.List;
  *   first index of storage  <=  unstable offset  <=  lastIndex + 1
  * </pre>
  */
-final class RaftLogView {
+public final class RaftLogView {
     static final long NO_LIMIT = Long.MAX_VALUE;
 
     /** Term of an index that is compacted away or not there yet. */
     static final long UNKNOWN_TERM = -1;
 
     private final LogStorage storage;
-    private final Unstable unstable;
-    private final Tracer trace;
+    private final UnstableLog unstable;
+    private final FormattingLogger logger;
     private final long maxApplyingBytes;
     private final boolean applyUnstable;
 
@@ -36,12 +40,16 @@ final class RaftLogView {
      *     1
      * @param applyUnstable whether committed entries that are not stable here may be handed out
      */
-    RaftLogView(LogStorage storage, long maxApplyingBytes, boolean applyUnstable, Tracer trace) {
+    RaftLogView(
+            LogStorage storage,
+            long maxApplyingBytes,
+            boolean applyUnstable,
+            FormattingLogger logger) {
         this.storage = storage;
-        this.unstable = new Unstable(storage.lastIndex() + 1, trace);
+        this.unstable = new UnstableLog(storage.lastIndex() + 1, logger);
         this.maxApplyingBytes = maxApplyingBytes;
         this.applyUnstable = applyUnstable;
-        this.trace = trace;
+        this.logger = logger;
         // What was compacted away was committed and applied.
         committed = storage.firstIndex() - 1;
         applying = committed;
@@ -56,7 +64,7 @@ final class RaftLogView {
         return applied;
     }
 
-    Unstable unstable() {
+    public UnstableLog unstable() {
         return unstable;
     }
 
@@ -80,13 +88,13 @@ final class RaftLogView {
         if (stateApplied > 0) appliedTo(stateApplied, 0);
     }
 
-    long firstIndex() {
+    public long firstIndex() {
         var snapshot = unstable.snapshot();
         return snapshot != null ? snapshot.index() + 1 : storage.firstIndex();
     }
 
-    long lastIndex() {
-        return unstable.knowsLast() ? unstable.lastIndex() : storage.lastIndex();
+    public long lastIndex() {
+        return unstable.hasLastIndex() ? unstable.lastIndex() : storage.lastIndex();
     }
 
     EntryId lastEntryId() {
@@ -120,10 +128,10 @@ final class RaftLogView {
     }
 
     /** Whether a log that ends with this entry is at least as up to date as ours (Raft §5.4.1). */
-    boolean isUpToDate(EntryId last) {
-        var ours = lastEntryId();
-        return last.term() > ours.term()
-                || last.term() == ours.term() && last.index() >= ours.index();
+    public boolean isUpToDate(EntryId last) {
+        var local = lastEntryId();
+        return last.term() > local.term()
+                || last.term() == local.term() && last.index() >= local.index();
     }
 
     /**
@@ -136,7 +144,7 @@ final class RaftLogView {
     long maybeAppend(EntryId previous, List<Entry> entries, long leaderCommit) {
         if (!matches(previous)) return -1;
         long lastNew = previous.index() + entries.size();
-        int from = firstNotHeld(entries);
+        int from = findFirstNew(entries);
         if (from < entries.size()) append(entries.subList(from, entries.size()));
         commitTo(Math.min(leaderCommit, lastNew));
         return lastNew;
@@ -146,12 +154,12 @@ final class RaftLogView {
      * Position of the first entry that this log does not hold or holds with another term. Skipping
      * the ones before it matters: an old append must not cut off what a newer one brought.
      */
-    private int firstNotHeld(List<Entry> entries) {
+    private int findFirstNew(List<Entry> entries) {
         for (int i = 0; i < entries.size(); i++) {
             var entry = entries.get(i);
             if (matches(EntryId.of(entry))) continue;
             if (entry.index() <= lastIndex()) {
-                trace.info(
+                logger.info(
                         "found conflict at index %d [existing term: %d, conflicting term: %d]",
                         entry.index(), termOrZero(entry.index()), entry.term());
             }
@@ -180,9 +188,9 @@ final class RaftLogView {
      */
     EntryId findConflictByTerm(long index, long term) {
         for (long i = index; i > 0; i--) {
-            long ours = term(i);
-            if (ours == UNKNOWN_TERM) return new EntryId(0, i);
-            if (ours <= term) return new EntryId(ours, i);
+            long local = term(i);
+            if (local == UNKNOWN_TERM) return new EntryId(0, i);
+            if (local <= term) return new EntryId(local, i);
         }
         return new EntryId(0, 0);
     }
@@ -262,7 +270,7 @@ final class RaftLogView {
 
     /** The log becomes this snapshot and nothing behind it. */
     void restore(Snapshot snapshot) {
-        trace.info(
+        logger.info(
                 "log [%s] starts to restore snapshot [index: %d, term: %d]",
                 this, snapshot.index(), snapshot.term());
         committed = snapshot.index();
@@ -286,21 +294,22 @@ final class RaftLogView {
         if (low == high) return List.of();
         if (low >= unstable.offset()) return Entry.limit(unstable.slice(low, high), maxBytes);
 
-        long cut = Math.min(high, unstable.offset());
-        var stable = stored(low, cut, maxBytes);
-        if (cut == high || stable.size() < cut - low) return stable;
+        long stableEnd = Math.min(high, unstable.offset());
+        var stable = readStable(low, stableEnd, maxBytes);
+        if (stableEnd == high || stable.size() < stableEnd - low) return stable;
         long bytes = Entry.encodedBytes(stable);
         if (bytes >= maxBytes) return stable;
-        var rest = Entry.limit(unstable.slice(cut, high), maxBytes - bytes);
+        var unstableEntries = Entry.limit(unstable.slice(stableEnd, high), maxBytes - bytes);
         // Here an entry that is too large alone does not come along.
-        if (rest.size() == 1 && bytes + rest.getFirst().encodedBytes() > maxBytes) return stable;
-        var all = new ArrayList<Entry>(stable.size() + rest.size());
+        if (unstableEntries.size() == 1
+                && bytes + unstableEntries.getFirst().encodedBytes() > maxBytes) return stable;
+        var all = new ArrayList<Entry>(stable.size() + unstableEntries.size());
         all.addAll(stable);
-        all.addAll(rest);
+        all.addAll(unstableEntries);
         return all;
     }
 
-    private List<Entry> stored(long low, long high, long maxBytes)
+    private List<Entry> readStable(long low, long high, long maxBytes)
             throws LogStorage.CompactedException {
         try {
             var entries = storage.entries(low, high, maxBytes);

@@ -1,5 +1,8 @@
 package io.quorate.engine.raft;
 
+import io.quorate.engine.raft.protocol.ConfState;
+import io.quorate.engine.raft.protocol.HardState;
+
 import java.util.Map;
 
 /**

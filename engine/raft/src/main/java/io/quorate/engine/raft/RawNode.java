@@ -1,5 +1,17 @@
 package io.quorate.engine.raft;
 
+import io.quorate.engine.raft.confchange.ConfChange;
+import io.quorate.engine.raft.confchange.ConfChangeCodec;
+import io.quorate.engine.raft.protocol.ConfState;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryId;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.raft.protocol.HardState;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageFactory;
+import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.raft.protocol.Snapshot;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -36,7 +48,7 @@ public final class RawNode {
     /** Target of STORAGE_APPLY messages: the thread that applies entries to this member's state. */
     public static final long APPLY_THREAD = -2L;
 
-    final Raft raft;
+    public final Raft raft;
     private final boolean async;
     private SoftState lastSoftState;
     private HardState lastHardState;
@@ -68,7 +80,7 @@ public final class RawNode {
      * @param peers the same on each first member, in the same order
      * @throws IllegalStateException when the log is not empty
      */
-    public void bootstrap(List<Peer> peers) {
+    public void bootstrap(List<BootstrapPeer> peers) {
         if (peers.isEmpty()) throw new IllegalArgumentException("a group needs a first member");
         if (raft.log.lastIndex() != 0) {
             throw new IllegalStateException("a group can only begin with an empty log");
@@ -95,7 +107,7 @@ public final class RawNode {
 
     /** Starts an election now. */
     public void campaign() {
-        stepLocal(Messages.plain(MessageType.HUP, Raft.NONE, raft.id, 0));
+        stepLocal(MessageFactory.plain(MessageType.HUP, Raft.NONE, raft.id, 0));
     }
 
     /**
@@ -113,7 +125,7 @@ public final class RawNode {
      * @throws ProposalDroppedException as {@link #propose(byte[])}, for all of them
      */
     public void propose(List<Entry> entries) throws ProposalDroppedException {
-        raft.step(Messages.propose(Raft.NONE, raft.id, entries));
+        raft.step(MessageFactory.propose(Raft.NONE, raft.id, entries));
     }
 
     /** Proposes a membership change; ignored (as an empty entry) while another one is pending. */
@@ -128,7 +140,7 @@ public final class RawNode {
     /**
      * Applies a committed membership change and returns the membership that results. To be called
      * for each one that comes out for apply; for one that the caller refuses, with {@link
-     * ConfChange#voided}.
+     * ConfChange#asNoOp}.
      *
      * @throws IllegalArgumentException when the change does not fit the membership
      */
@@ -140,7 +152,7 @@ public final class RawNode {
      * Takes a message from another member or from this member's storage. Dropped, with a trace
      * line, are messages of local types that do not come from this member's storage, and answers of
      * strangers, such as a removed member's last ones. A message from the network must have passed
-     * {@link PeerMessages#validate}.
+     * {@link PeerMessageValidator#validate}.
      *
      * @throws ProposalDroppedException only for proposals, see {@link #propose(byte[])}
      */
@@ -148,9 +160,9 @@ public final class RawNode {
         var type = message.type();
         boolean fromStorage = isLocalTarget(message.from());
         if (type.isLocal() && !fromStorage) {
-            raft.trace.warn("%x ignored a %s message from the network", raft.id, type.wireName());
-        } else if (isFromStranger(message)) {
-            raft.trace.debug(
+            raft.logger.warn("%x ignored a %s message from the network", raft.id, type.wireName());
+        } else if (isResponseFromUnknownPeer(message)) {
+            raft.logger.debug(
                     "%x ignored a %s message from %x, which is not a member",
                     raft.id, type.wireName(), message.from());
         } else {
@@ -158,7 +170,7 @@ public final class RawNode {
         }
     }
 
-    boolean isFromStranger(Message message) {
+    boolean isResponseFromUnknownPeer(Message message) {
         return message.type().isResponse()
                 && !isLocalTarget(message.from())
                 && raft.tracker.get(message.from()) == null;
@@ -178,12 +190,12 @@ public final class RawNode {
      */
     public void readIndex(byte[] context) {
         var entries = List.of(new Entry(0, 0, EntryType.NORMAL, context));
-        stepLocal(Messages.readIndex(Raft.NONE, Raft.NONE, 0, entries));
+        stepLocal(MessageFactory.readIndex(Raft.NONE, Raft.NONE, 0, entries));
     }
 
     /** Asks the leader to hand over to {@code transferee}. */
     public void transferLeader(long transferee) {
-        stepLocal(Messages.plain(MessageType.TRANSFER_LEADER, Raft.NONE, transferee, 0));
+        stepLocal(MessageFactory.plain(MessageType.TRANSFER_LEADER, Raft.NONE, transferee, 0));
     }
 
     /**
@@ -191,17 +203,17 @@ public final class RawNode {
      * it heard from the leader a moment ago. Does nothing on a leader, nor with lease-based reads.
      */
     public void forgetLeader() {
-        stepLocal(Messages.plain(MessageType.FORGET_LEADER, Raft.NONE, Raft.NONE, 0));
+        stepLocal(MessageFactory.plain(MessageType.FORGET_LEADER, Raft.NONE, Raft.NONE, 0));
     }
 
     /** Says that a message to this member could not be delivered. */
     public void reportUnreachable(long id) {
-        stepLocal(Messages.plain(MessageType.UNREACHABLE, Raft.NONE, id, 0));
+        stepLocal(MessageFactory.plain(MessageType.UNREACHABLE, Raft.NONE, id, 0));
     }
 
     /** Says how a snapshot sent to this member ended. */
     public void reportSnapshot(long id, boolean received) {
-        stepLocal(Messages.snapshotStatus(id, !received));
+        stepLocal(MessageFactory.snapshotStatus(id, !received));
     }
 
     /** Whether {@link #ready} has anything to tell. */
@@ -209,7 +221,7 @@ public final class RawNode {
         return !raft.messages.isEmpty()
                 || !raft.messagesAfterAppend.isEmpty()
                 || !raft.readStates.isEmpty()
-                || raft.log.unstable().hasNext()
+                || raft.log.unstable().hasNextEntries()
                 || raft.log.unstable().nextSnapshot() != null
                 || raft.log.hasNextCommitted()
                 || changedSoftState() != null
@@ -224,7 +236,7 @@ public final class RawNode {
         var log = raft.log;
         var softState = changedSoftState();
         var hardState = changedHardState();
-        var entries = log.unstable().next();
+        var entries = log.unstable().nextEntries();
         var snapshot = log.unstable().nextSnapshot();
         var committed = log.nextCommitted();
         var messages = raft.messages;
@@ -235,17 +247,17 @@ public final class RawNode {
         if (async) {
             addStorageMessages(messages, hardState, entries, snapshot, committed);
         } else {
-            holdAnswers(messages, snapshot, committed);
+            routeResponses(messages, snapshot, committed);
         }
         var ready =
                 new Ready(
                         softState,
                         hardState,
-                        sealed(raft.readStates),
+                        unmodifiable(raft.readStates),
                         entries,
                         snapshot,
                         committed,
-                        sealed(messages),
+                        unmodifiable(messages),
                         mustSync);
         accept(ready);
         return ready;
@@ -259,11 +271,11 @@ public final class RawNode {
     }
 
     private HardState changedHardState() {
-        boolean same =
+        boolean unchanged =
                 raft.term == lastHardState.term()
                         && raft.vote == lastHardState.vote()
                         && raft.log.committed() == lastHardState.commit();
-        return same ? null : raft.hardState();
+        return unchanged ? null : raft.hardState();
     }
 
     private void accept(Ready ready) {
@@ -284,24 +296,26 @@ public final class RawNode {
             List<Entry> entries,
             Snapshot snapshot,
             List<Entry> committed) {
-        var answers = raft.messagesAfterAppend;
-        boolean toStore = !entries.isEmpty() || hardState != null || snapshot != null;
+        var responses = raft.messagesAfterAppend;
+        boolean hasWrites = !entries.isEmpty() || hardState != null || snapshot != null;
         // Answers alone go the same way: what they promise may be in a write still under way.
-        if (toStore || !answers.isEmpty()) {
+        if (hasWrites || !responses.isEmpty()) {
             // Own acknowledgements come before the word that entries are stable; they look up
             // terms, which is cheaper while the entries are still here.
-            if (awaitsStorage(snapshot)) answers.add(storageAppended(snapshot));
+            if (needsStorageAppendResponse(snapshot)) {
+                responses.add(storageAppendResponse(snapshot));
+            }
             messages.add(
-                    Messages.storageAppend(
+                    MessageFactory.storageAppend(
                             raft.id,
                             hardState == null ? HardState.EMPTY : hardState,
                             entries,
                             snapshot,
-                            sealed(answers)));
+                            unmodifiable(responses)));
         }
         if (!committed.isEmpty()) {
-            var applied = Messages.storageApplied(raft.id, committed);
-            messages.add(Messages.storageApply(raft.id, committed, List.of(applied)));
+            var applied = MessageFactory.storageApplyResponse(raft.id, committed);
+            messages.add(MessageFactory.storageApply(raft.id, committed, List.of(applied)));
         }
     }
 
@@ -309,23 +323,25 @@ public final class RawNode {
      * The answers to other members leave with the messages, which follow the writes; what this
      * member answers itself waits for advance().
      */
-    private void holdAnswers(List<Message> messages, Snapshot snapshot, List<Entry> committed) {
-        for (var answer : raft.messagesAfterAppend) {
-            if (answer.to() == raft.id) stepsOnAdvance.add(answer);
-            else messages.add(answer);
+    private void routeResponses(List<Message> messages, Snapshot snapshot, List<Entry> committed) {
+        for (var response : raft.messagesAfterAppend) {
+            if (response.to() == raft.id) stepsOnAdvance.add(response);
+            else messages.add(response);
         }
-        if (awaitsStorage(snapshot)) stepsOnAdvance.add(storageAppended(snapshot));
+        if (needsStorageAppendResponse(snapshot)) {
+            stepsOnAdvance.add(storageAppendResponse(snapshot));
+        }
         if (!committed.isEmpty()) {
-            stepsOnAdvance.add(Messages.storageApplied(raft.id, committed));
+            stepsOnAdvance.add(MessageFactory.storageApplyResponse(raft.id, committed));
         }
     }
 
     /** A list that is handed out is given up here; an empty one stays and must not be shown. */
-    private static <T> List<T> sealed(List<T> list) {
+    private static <T> List<T> unmodifiable(List<T> list) {
         return list.isEmpty() ? List.of() : Collections.unmodifiableList(list);
     }
 
-    private boolean awaitsStorage(Snapshot snapshot) {
+    private boolean needsStorageAppendResponse(Snapshot snapshot) {
         return raft.log.unstable().size() > 0 || snapshot != null;
     }
 
@@ -337,9 +353,9 @@ public final class RawNode {
      * tell that the entries are stable, but each new term brings a write of the hard state, and its
      * end tells.
      */
-    private Message storageAppended(Snapshot snapshot) {
+    private Message storageAppendResponse(Snapshot snapshot) {
         var last = raft.log.unstable().size() > 0 ? raft.log.lastEntryId() : new EntryId(0, 0);
-        return Messages.storageAppended(raft.id, raft.term, last, snapshot);
+        return MessageFactory.storageAppendResponse(raft.id, raft.term, last, snapshot);
     }
 
     /**
@@ -358,21 +374,21 @@ public final class RawNode {
     }
 
     /** Whether this member leads, and in this term. */
-    public boolean leads(long term) {
-        return raft.steps instanceof Leader && raft.hardState().term() == term;
+    public boolean isLeaderOf(long term) {
+        return raft.roleHandler instanceof Leader && raft.hardState().term() == term;
     }
 
     /** A picture of this member. */
     public RaftStatus status() {
-        boolean leading = raft.steps instanceof Leader;
+        boolean isLeader = raft.roleHandler instanceof Leader;
         return new RaftStatus(
                 raft.id,
                 raft.hardState(),
                 raft.softState(),
                 raft.log.applied(),
                 raft.tracker.membership().toConfState(),
-                leading ? progress() : Map.of(),
-                raft.steps instanceof Leader leader ? leader.transferee() : Raft.NONE);
+                isLeader ? progress() : Map.of(),
+                raft.roleHandler instanceof Leader leader ? leader.transferee() : Raft.NONE);
     }
 
     private Map<Long, RaftStatus.ProgressStatus> progress() {

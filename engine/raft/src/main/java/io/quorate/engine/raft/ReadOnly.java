@@ -1,5 +1,8 @@
 package io.quorate.engine.raft;
 
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.quorum.JointConfig;
+
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -21,7 +24,7 @@ import java.util.Map;
 final class ReadOnly {
     private static final VarHandle LONG =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-    static final byte[] NO_ROUND = new byte[0];
+    static final byte[] NO_CONTEXT = new byte[0];
 
     /**
      * A read that waits.
@@ -29,21 +32,21 @@ final class ReadOnly {
      * @param request the READ_INDEX message
      * @param index commit index when it arrived
      */
-    record Waiting(Message request, long index) {}
+    record PendingRead(Message request, long index) {}
 
-    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+    private final ArrayDeque<PendingRead> pending = new ArrayDeque<>();
     private final Map<Long, Long> acknowledged = new HashMap<>();
     private long confirmed;
 
     void add(Message request, long commitIndex) {
-        waiting.add(new Waiting(request, commitIndex));
+        pending.add(new PendingRead(request, commitIndex));
     }
 
     /** What the next heartbeat carries: the number of the newest read, or nothing. */
-    byte[] round() {
-        if (waiting.isEmpty()) return NO_ROUND;
+    byte[] heartbeatContext() {
+        if (pending.isEmpty()) return NO_CONTEXT;
         var context = new byte[Long.BYTES];
-        LONG.set(context, 0, confirmed + waiting.size());
+        LONG.set(context, 0, confirmed + pending.size());
         return context;
     }
 
@@ -51,18 +54,18 @@ final class ReadOnly {
     void acknowledge(long member, byte[] round) {
         if (round.length != Long.BYTES) return;
         // No more can be confirmed than was asked.
-        long number = Math.min((long) LONG.get(round, 0), confirmed + waiting.size());
+        long number = Math.min((long) LONG.get(round, 0), confirmed + pending.size());
         acknowledged.merge(member, number, Math::max);
     }
 
     /** Takes out the reads that a majority of these voters has confirmed. */
-    List<Waiting> takeConfirmed(JointConfig voters) {
-        if (waiting.isEmpty()) return List.of();
+    List<PendingRead> takeConfirmed(JointConfig voters) {
+        if (pending.isEmpty()) return List.of();
         long upTo = voters.committedIndex(voter -> acknowledged.getOrDefault(voter, 0L));
         if (upTo <= confirmed) return List.of();
-        var reads = new ArrayList<Waiting>();
-        while (confirmed < upTo && !waiting.isEmpty()) {
-            reads.add(waiting.poll());
+        var reads = new ArrayList<PendingRead>();
+        while (confirmed < upTo && !pending.isEmpty()) {
+            reads.add(pending.poll());
             confirmed++;
         }
         return reads;

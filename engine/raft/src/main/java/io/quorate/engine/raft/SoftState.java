@@ -6,4 +6,4 @@ package io.quorate.engine.raft;
  * @param leader member id of the leader, 0 when there is none
  * @param role this member's role
  */
-public record SoftState(long leader, Role role) {}
+public record SoftState(long leader, RaftRole role) {}

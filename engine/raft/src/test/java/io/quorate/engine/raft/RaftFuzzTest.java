@@ -6,6 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.raft.confchange.ConfChange;
+import io.quorate.engine.raft.confchange.ConfChangeCodec;
+import io.quorate.engine.raft.protocol.ConfState;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.raft.protocol.Snapshot;
 import io.quorate.fuzz.FuzzInputs;
 import io.quorate.fuzz.FuzzTarget;
 
@@ -29,9 +37,9 @@ class RaftFuzzTest {
         ConfChange change =
                 ConfChangeCodec.decode(type, Arrays.copyOfRange(input, 1, input.length));
         byte[] encoded = ConfChangeCodec.encode(change);
-        ConfChange again = assertDoesNotThrow(() -> ConfChangeCodec.decode(type, encoded));
-        assertEquals(change.describe(), again.describe());
-        assertArrayEquals(change.context(), again.context());
+        ConfChange decoded = assertDoesNotThrow(() -> ConfChangeCodec.decode(type, encoded));
+        assertEquals(change.describe(), decoded.describe());
+        assertArrayEquals(change.context(), decoded.context());
     }
 
     static List<byte[]> confChangeSeeds() {
@@ -48,15 +56,16 @@ class RaftFuzzTest {
     void peerMessages(byte[] input) throws ProposalDroppedException {
         List<byte[]> parts = FuzzInputs.split(input);
         int setup = new Fields(parts.getFirst()).next();
-        var group = new Group(3, c -> Group.with(c, (setup & 2) != 0, (setup & 4) != 0, true));
+        var group =
+                new TestGroup(3, c -> TestGroup.with(c, (setup & 2) != 0, (setup & 4) != 0, true));
         group.elect(1).propose("a");
-        group.settle();
-        Group.Member member = group.get(1 + (setup & 1));
+        group.stabilize();
+        TestGroup.Member member = group.get(1 + (setup & 1));
         if ((setup & 8) != 0) member.compact();
         for (byte[] part : parts.subList(1, parts.size())) {
             var fields = new Fields(part);
             int kind = fields.next() % 32;
-            if (kind == TICK) member.timeOut();
+            if (kind == TICK) member.expireElectionTimeout();
             if (kind == CAMPAIGN) member.node.campaign();
             if (kind < TYPES.length) step(member, fields.message(TYPES[kind], member.id));
             while (member.node.hasReady()) handleReady(member);
@@ -76,12 +85,12 @@ class RaftFuzzTest {
                 FuzzInputs.join(List.of(new byte[] {1}, new byte[] {CAMPAIGN}, vote)));
     }
 
-    private static void step(Group.Member member, Message message) {
+    private static void step(TestGroup.Member member, Message message) {
         // The one deliberate stop: the leader reports that this member lost acknowledged entries.
         boolean logLost = message.commit() > member.node.raft.log.lastIndex();
         if (message.type() == MessageType.HEARTBEAT && logLost) return;
         try {
-            PeerMessages.validate(message, message.type() == MessageType.SNAP);
+            PeerMessageValidator.validate(message, message.type() == MessageType.SNAP);
         } catch (IllegalArgumentException e) {
             return;
         }
@@ -92,7 +101,7 @@ class RaftFuzzTest {
         }
     }
 
-    private static void handleReady(Group.Member member) {
+    private static void handleReady(TestGroup.Member member) {
         Ready ready = member.node.ready();
         if (ready.hardState() != null) {
             assertTrue(ready.hardState().term() >= member.storage.hardState().term());

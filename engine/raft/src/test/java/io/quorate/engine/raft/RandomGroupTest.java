@@ -22,27 +22,27 @@ class RandomGroupTest {
     private static final int EVENTS = Integer.getInteger("quorate.raft.events", 4_000);
 
     @TestFactory
-    Stream<DynamicTest> safetyHoldsWhateverHappens() {
-        var only = Long.getLong("quorate.raft.seed");
+    Stream<DynamicTest> safetyHoldsUnderRandomFaults() {
+        var fixedSeed = Long.getLong("quorate.raft.seed");
         var seeds =
-                only != null
-                        ? LongStream.of(only)
+                fixedSeed != null
+                        ? LongStream.of(fixedSeed)
                         : LongStream.rangeClosed(1, Integer.getInteger("quorate.raft.runs", 60));
         return seeds.mapToObj(
                 seed -> DynamicTest.dynamicTest("seed " + seed, () -> run(seed, EVENTS)));
     }
 
     private static void run(long seed, int events) {
-        var world = new RandomWorld(new Random(seed));
-        int at = 0;
+        var simulation = new RandomGroup(new Random(seed));
+        int event = 0;
         try {
-            for (; at < events; at++) world.event();
-            world.heal();
-            assertEquals(world.lastAppliedByVoters(), world.applied());
+            for (; event < events; event++) simulation.runEvent();
+            simulation.heal();
+            assertEquals(simulation.lastAppliedByVoters(), simulation.applied());
         } catch (RuntimeException | AssertionError e) {
             throw new AssertionError(
                     "seed %d, event %d: %s\nreplay with -Dquorate.raft.seed=%d\nlast events:\n%s"
-                            .formatted(seed, at, e, seed, world.history()),
+                            .formatted(seed, event, e, seed, simulation.history()),
                     e);
         }
     }

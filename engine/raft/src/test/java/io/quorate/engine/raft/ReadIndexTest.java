@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.engine.raft.protocol.MessageType;
+
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -13,132 +15,132 @@ import java.util.List;
 
 /** Linearizable reads without the log: dissertation §6.4. */
 class ReadIndexTest {
-    private static void read(Group.Member member, String context) {
+    private static void read(TestGroup.Member member, String context) {
         member.node.readIndex(context.getBytes(UTF_8));
     }
 
-    private static List<String> contexts(Group.Member member) {
+    private static List<String> contexts(TestGroup.Member member) {
         return member.reads.stream().map(read -> new String(read.context(), UTF_8)).toList();
     }
 
     @Test
     @Tag("RA-04")
-    void aMajorityConfirmsARead() throws Exception {
-        var group = new Group(3);
+    void majorityConfirmsRead() throws Exception {
+        var group = new TestGroup(3);
         group.elect(1);
         group.get(1).propose("x");
-        group.settle();
+        group.stabilize();
         group.isolate(3);
         read(group.get(1), "r");
-        group.settle();
+        group.stabilize();
         assertEquals(List.of("r"), contexts(group.get(1)));
         assertEquals(group.get(1).commit(), group.get(1).reads.getFirst().index());
     }
 
     @Test
     @Tag("RA-04")
-    void aDeposedLeaderAnswersNothing() throws Exception {
-        var group = new Group(3);
+    void deposedLeaderConfirmsNoRead() throws Exception {
+        var group = new TestGroup(3);
         group.elect(1);
         group.isolate(1);
         group.elect(2);
         group.get(2).propose("newer");
         read(group.get(1), "stale");
-        group.settle();
+        group.stabilize();
         assertEquals(List.of(), contexts(group.get(1)));
         group.heal();
         group.get(1).tick(1);
         group.get(2).tick(1);
-        group.settle();
-        assertEquals(Role.FOLLOWER, group.get(1).role());
+        group.stabilize();
+        assertEquals(RaftRole.FOLLOWER, group.get(1).role());
         assertEquals(List.of(), contexts(group.get(1)));
     }
 
     @Test
     @Tag("RA-04")
     @Tag("T12")
-    void anAnswerToAnOlderRoundDoesNotConfirmANewRead() {
-        var group = new Group(3);
+    void responseToOlderRoundDoesNotConfirmNewRead() {
+        var group = new TestGroup(3);
         group.elect(1);
         read(group.get(1), "same");
-        group.get(1).work();
+        group.get(1).processReady();
         var firstRound = List.copyOf(group.network);
         group.network.clear();
         // The answers of the first round are held back.
         firstRound.forEach(group::deliver);
-        group.get(2).work();
-        group.get(3).work();
-        var answers = List.copyOf(group.network);
+        group.get(2).processReady();
+        group.get(3).processReady();
+        var responses = List.copyOf(group.network);
         group.network.clear();
         read(group.get(1), "same");
-        answers.forEach(group::deliver);
-        group.get(1).work();
+        responses.forEach(group::deliver);
+        group.get(1).processReady();
         assertEquals(List.of("same"), contexts(group.get(1)));
-        group.settle();
+        group.stabilize();
         assertEquals(List.of("same", "same"), contexts(group.get(1)));
     }
 
     @Test
-    void oneRoundConfirmsAllReadsBeforeIt() {
-        var group = new Group(3);
+    void oneRoundConfirmsAllPendingReads() {
+        var group = new TestGroup(3);
         group.elect(1);
-        group.lose(message -> message.type() == MessageType.HEARTBEAT);
+        group.dropIf(message -> message.type() == MessageType.HEARTBEAT);
         for (var context : List.of("a", "b", "c")) read(group.get(1), context);
-        group.settle();
+        group.stabilize();
         assertEquals(List.of(), contexts(group.get(1)));
         group.heal();
         group.get(1).tick(1);
-        group.settle();
+        group.stabilize();
         assertEquals(List.of("a", "b", "c"), contexts(group.get(1)));
     }
 
     @Test
-    void aFollowerAsksItsLeader() {
-        var group = new Group(3);
+    void followerForwardsReadToLeader() {
+        var group = new TestGroup(3);
         group.elect(1);
         read(group.get(3), "f");
-        group.settle();
+        group.stabilize();
         assertEquals(List.of("f"), contexts(group.get(3)));
         assertEquals(group.get(1).commit(), group.get(3).reads.getFirst().index());
         assertEquals(List.of(), contexts(group.get(1)));
     }
 
     @Test
-    void aReadWithoutALeaderIsDropped() {
-        var group = new Group(3);
+    void readWithoutLeaderIsDropped() {
+        var group = new TestGroup(3);
         read(group.get(3), "f");
-        group.settle();
+        group.stabilize();
         group.elect(1);
         assertEquals(List.of(), contexts(group.get(3)));
     }
 
     @Test
-    void aNewLeaderAnswersOnceItHasCommittedInItsTerm() throws Exception {
-        var group = new Group(3);
+    void newLeaderDefersReadsUntilCommitInItsTerm() throws Exception {
+        var group = new TestGroup(3);
         group.elect(1);
         group.get(1).propose("x");
-        group.settle();
+        group.stabilize();
         long acknowledged = group.get(1).commit();
         // Leader, but its first entry does not get through.
-        group.lose(m -> m.type() == MessageType.APP || m.type() == MessageType.HEARTBEAT);
+        group.dropIf(m -> m.type() == MessageType.APP || m.type() == MessageType.HEARTBEAT);
         group.elect(2);
         read(group.get(2), "early");
-        group.settle();
+        group.stabilize();
         assertEquals(List.of(), contexts(group.get(2)));
         group.heal();
         group.get(2).tick(1);
-        group.settle();
+        group.stabilize();
         assertEquals(List.of("early"), contexts(group.get(2)));
         assertTrue(group.get(2).reads.getFirst().index() > acknowledged);
     }
 
     @Test
-    void aLeaseAnswersWithoutARound() {
+    void leaseBasedReadNeedsNoHeartbeat() {
         var group =
-                new Group(
+                new TestGroup(
                         3,
                         config ->
-                                Group.with(
+                                TestGroup.with(
                                         config,
                                         config.maxMessageBytes(),
                                         256,
@@ -148,30 +150,30 @@ class ReadIndexTest {
                                         RaftConfig.ReadMode.LEASE_BASED));
         group.elect(1);
         read(group.get(1), "r");
-        var ready = group.get(1).work();
+        var ready = group.get(1).processReady();
         assertEquals(1, ready.readStates().size());
         assertEquals(List.of(), ready.messages());
     }
 
     @Test
-    void readsThatWaitAreAnsweredWhenOneVoterIsLeft() throws Exception {
-        var group = new Group(2);
+    void pendingReadsCompleteWhenOneVoterRemains() throws Exception {
+        var group = new TestGroup(2);
         group.elect(1);
-        group.get(1).node.proposeConfChange(Group.change("r2"));
-        group.lose(message -> message.type() == MessageType.HEARTBEAT);
+        group.get(1).node.proposeConfChange(TestGroup.change("r2"));
+        group.dropIf(message -> message.type() == MessageType.HEARTBEAT);
         read(group.get(1), "r");
-        group.settle();
+        group.stabilize();
         assertEquals(List.of(1L), group.get(1).status().conf().voters());
         assertEquals(List.of("r"), contexts(group.get(1)));
     }
 
     @Test
-    void theContextComesBackUnchanged() {
-        var group = new Group(1);
+    void contextIsReturnedUnchanged() {
+        var group = new TestGroup(1);
         group.elect(1);
         byte[] context = {0, -1, 7};
         group.get(1).node.readIndex(context);
-        group.settle();
+        group.stabilize();
         assertArrayEquals(context, group.get(1).reads.getFirst().context());
     }
 }

@@ -9,6 +9,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.engine.raft.confchange.ConfChange;
+import io.quorate.engine.raft.confchange.ConfChangeCodec;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.raft.protocol.HardState;
+import io.quorate.engine.raft.protocol.Message;
+
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -45,7 +52,7 @@ class SingleVoterTest {
                         false,
                         false,
                         new Random(1),
-                        Trace.NONE));
+                        RaftLogger.NONE));
     }
 
     /** Takes what there is to do and queues it for the two storages. */
@@ -86,16 +93,16 @@ class SingleVoterTest {
     }
 
     private void becomeLeader() throws Exception {
-        node.bootstrap(List.of(new Peer(1, "member one".getBytes(UTF_8))));
+        node.bootstrap(List.of(new BootstrapPeer(1, "member one".getBytes(UTF_8))));
         node.campaign();
         runUntilIdle();
         // A pending membership change forbids the first campaign.
         node.campaign();
         runUntilIdle();
-        assertEquals(new SoftState(1, Role.LEADER), node.status().softState());
+        assertEquals(new SoftState(1, RaftRole.LEADER), node.status().softState());
     }
 
-    private List<String> appliedTexts() {
+    private List<String> appliedPayloads() {
         return applied.stream()
                 .filter(entry -> entry.type() == EntryType.NORMAL)
                 .map(entry -> new String(entry.data(), UTF_8))
@@ -104,8 +111,8 @@ class SingleVoterTest {
     }
 
     @Test
-    void bootstrapHandsOutTheFirstMembershipForApply() throws Exception {
-        node.bootstrap(List.of(new Peer(1, "member one".getBytes(UTF_8))));
+    void bootstrapReturnsInitialConfChangeForApply() throws Exception {
+        node.bootstrap(List.of(new BootstrapPeer(1, "member one".getBytes(UTF_8))));
         assertEquals(List.of(1L), node.status().conf().voters());
         var ready = collect();
         assertEquals(new HardState(1, 0, 1), ready.hardState());
@@ -126,13 +133,13 @@ class SingleVoterTest {
         becomeLeader();
         assertThrows(
                 IllegalStateException.class,
-                () -> node.bootstrap(List.of(new Peer(1, new byte[0]))));
+                () -> node.bootstrap(List.of(new BootstrapPeer(1, new byte[0]))));
     }
 
     @Test
     @Tag("DD-09")
     @Tag("T2")
-    void aProposalCommitsOnlyAfterItsOwnAppendIsStable() throws Exception {
+    void proposalCommitsOnlyAfterLocalAppendIsStable() throws Exception {
         becomeLeader();
         long before = node.status().hardState().commit();
         node.propose("x".getBytes(UTF_8));
@@ -146,7 +153,7 @@ class SingleVoterTest {
         assertEquals(before + 1, node.status().hardState().commit());
         collect();
         applyOne();
-        assertEquals(List.of("x"), appliedTexts());
+        assertEquals(List.of("x"), appliedPayloads());
     }
 
     @Test
@@ -161,25 +168,25 @@ class SingleVoterTest {
         storeOne();
         assertEquals(before + 1, node.status().hardState().commit());
         runUntilIdle();
-        assertEquals(List.of("a", "b", "c"), appliedTexts());
+        assertEquals(List.of("a", "b", "c"), appliedPayloads());
     }
 
     @Test
-    void nothingLeavesUntilTheVoteIsStable() throws Exception {
-        node.bootstrap(List.of(new Peer(1, new byte[0])));
+    void becomesLeaderOnlyAfterVoteIsStable() throws Exception {
+        node.bootstrap(List.of(new BootstrapPeer(1, new byte[0])));
         runUntilIdle();
         node.campaign();
         collect();
         storeOne();
-        assertEquals(Role.CANDIDATE, node.status().softState().role());
+        assertEquals(RaftRole.CANDIDATE, node.status().softState().role());
         var ready = collect();
         assertEquals(new HardState(2, 1, 1), ready.hardState());
         storeOne();
-        assertEquals(Role.LEADER, node.status().softState().role());
+        assertEquals(RaftRole.LEADER, node.status().softState().role());
     }
 
     @Test
-    void restartAppliesFromWhereTheStateStands() throws Exception {
+    void restartResumesFromAppliedIndex() throws Exception {
         becomeLeader();
         node.propose("a".getBytes(UTF_8));
         node.propose("b".getBytes(UTF_8));
@@ -191,23 +198,23 @@ class SingleVoterTest {
 
         node = newNode(last - 1);
         runUntilIdle();
-        assertEquals(List.of("b"), appliedTexts());
+        assertEquals(List.of("b"), appliedPayloads());
         for (int i = 0; i < 20; i++) node.tick();
         runUntilIdle();
-        assertEquals(Role.LEADER, node.status().softState().role());
+        assertEquals(RaftRole.LEADER, node.status().softState().role());
         assertEquals(3, node.status().hardState().term());
     }
 
     @Test
-    void aReadWaitsUntilTheRestartedLeaderKnowsWhatIsCommitted() throws Exception {
+    void readAfterRestartWaitsForCommitInNewTerm() throws Exception {
         becomeLeader();
         node.propose("acknowledged".getBytes(UTF_8));
         runUntilIdle();
         long acknowledged = node.status().hardState().commit();
         storage.createSnapshot(1, node.status().conf(), new byte[0]);
         // The commit index is not forced to disk: a crash may take it back.
-        var hard = storage.hardState();
-        storage.setHardState(new HardState(hard.term(), hard.vote(), 1));
+        var hardState = storage.hardState();
+        storage.setHardState(new HardState(hardState.term(), hardState.vote(), 1));
 
         node = newNode(1);
         node.campaign();
@@ -215,7 +222,7 @@ class SingleVoterTest {
         storeOne();
         collect();
         storeOne();
-        assertEquals(Role.LEADER, node.status().softState().role());
+        assertEquals(RaftRole.LEADER, node.status().softState().role());
         node.readIndex("early".getBytes(UTF_8));
         collect();
         assertTrue(reads.isEmpty());
@@ -227,7 +234,7 @@ class SingleVoterTest {
     }
 
     @Test
-    void readsOfASingleVoterAreAnsweredAtOnce() throws Exception {
+    void singleVoterConfirmsReadsImmediately() throws Exception {
         becomeLeader();
         node.readIndex("r".getBytes(UTF_8));
         var ready = collect();
@@ -237,17 +244,17 @@ class SingleVoterTest {
     }
 
     @Test
-    void aCampaignWaitsForMembershipChangesToBeApplied() throws Exception {
-        node.bootstrap(List.of(new Peer(1, new byte[0])));
+    void campaignWaitsForConfChangesToBeApplied() throws Exception {
+        node.bootstrap(List.of(new BootstrapPeer(1, new byte[0])));
         node.campaign();
-        assertEquals(Role.FOLLOWER, node.status().softState().role());
+        assertEquals(RaftRole.FOLLOWER, node.status().softState().role());
         runUntilIdle();
         node.campaign();
         assertNotNull(node.ready().softState());
     }
 
     @Test
-    void aReadyDoesNotChangeAfterwards() throws Exception {
+    void readyIsNotModifiedByLaterCalls() throws Exception {
         becomeLeader();
         node.propose("a".getBytes(UTF_8));
         var first = collect();
@@ -262,7 +269,7 @@ class SingleVoterTest {
     }
 
     @Test
-    void theBacklogOfProposalsIsBounded() throws Exception {
+    void uncommittedBytesAreLimited() throws Exception {
         becomeLeader();
         byte[] large = new byte[1 << 11];
         node.propose(large);
@@ -273,7 +280,7 @@ class SingleVoterTest {
     }
 
     @Test
-    void advanceDoesNotGoWithAsynchronousWrites() throws Exception {
+    void advanceThrowsWithAsyncStorageWrites() throws Exception {
         becomeLeader();
         node.propose("a".getBytes(UTF_8));
         var ready = collect();

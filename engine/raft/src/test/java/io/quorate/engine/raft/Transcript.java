@@ -19,7 +19,7 @@ import java.util.Map;
  * Output that holds empty lines stands between two doubled separators. This is the format of etcd's
  * raft transcripts, so that those can be read as well.
  */
-final class Transcript {
+public final class Transcript {
     private static final String SEPARATOR = "----";
 
     /**
@@ -33,7 +33,7 @@ final class Transcript {
      * @param first index of the first expected line in the file, from 0
      * @param end index after the last expected line
      */
-    record Command(
+    public record Command(
             int line,
             String name,
             Map<String, List<String>> arguments,
@@ -42,25 +42,25 @@ final class Transcript {
             int first,
             int end) {
         /** The arguments without a value. */
-        List<String> plain() {
+        List<String> positional() {
             return arguments.entrySet().stream()
                     .filter(argument -> argument.getValue().isEmpty())
                     .map(Map.Entry::getKey)
                     .toList();
         }
 
-        List<String> values(String key) {
+        public List<String> values(String key) {
             return arguments.getOrDefault(key, List.of());
         }
 
-        /** The single value of this argument, or {@code otherwise} when it is not there. */
-        String value(String key, String otherwise) {
+        /** The single value of this argument, or {@code defaultValue} when it is not there. */
+        String value(String key, String defaultValue) {
             var values = values(key);
             if (values.size() > 1) throw new IllegalArgumentException(key + " takes one value");
-            return values.isEmpty() ? otherwise : values.getFirst();
+            return values.isEmpty() ? defaultValue : values.getFirst();
         }
 
-        boolean flag(String key) {
+        public boolean flag(String key) {
             return Boolean.parseBoolean(value(key, "false"));
         }
     }
@@ -70,10 +70,11 @@ final class Transcript {
 
     Transcript(String text) {
         lines = text.lines().toList();
-        int at = 0;
-        while (at < lines.size()) {
-            var line = lines.get(at).strip();
-            at = line.isEmpty() || line.startsWith("#") ? at + 1 : readCommand(at);
+        int position = 0;
+        while (position < lines.size()) {
+            var line = lines.get(position).strip();
+            position =
+                    line.isEmpty() || line.startsWith("#") ? position + 1 : readCommand(position);
         }
     }
 
@@ -82,19 +83,19 @@ final class Transcript {
     }
 
     private int readCommand(int start) {
-        int at = start;
-        var command = lines.get(at++).strip();
+        int position = start;
+        var command = lines.get(position++).strip();
         var input = new StringBuilder();
-        while (at < lines.size() && !lines.get(at).equals(SEPARATOR)) {
-            input.append(lines.get(at++)).append('\n');
+        while (position < lines.size() && !lines.get(position).equals(SEPARATOR)) {
+            input.append(lines.get(position++)).append('\n');
         }
-        at++;
-        boolean doubled = at < lines.size() && lines.get(at).equals(SEPARATOR);
-        if (doubled) at++;
-        int first = at;
-        while (at < lines.size() && !endsOutput(at, doubled)) at++;
+        position++;
+        boolean doubled = position < lines.size() && lines.get(position).equals(SEPARATOR);
+        if (doubled) position++;
+        int first = position;
+        while (position < lines.size() && !endsOutput(position, doubled)) position++;
         var expected = new StringBuilder();
-        lines.subList(first, at).forEach(line -> expected.append(line).append('\n'));
+        lines.subList(first, position).forEach(line -> expected.append(line).append('\n'));
         int space = command.indexOf(' ');
         var name = space < 0 ? command : command.substring(0, space);
         var arguments = space < 0 ? "" : command.substring(space + 1);
@@ -106,40 +107,40 @@ final class Transcript {
                         input.toString(),
                         expected.toString(),
                         first,
-                        at));
-        return doubled ? at + 2 : at;
+                        position));
+        return doubled ? position + 2 : position;
     }
 
-    private boolean endsOutput(int at, boolean doubled) {
-        if (!doubled) return lines.get(at).isEmpty();
-        return lines.get(at).equals(SEPARATOR)
-                && at + 1 < lines.size()
-                && lines.get(at + 1).equals(SEPARATOR);
+    private boolean endsOutput(int position, boolean doubled) {
+        if (!doubled) return lines.get(position).isEmpty();
+        return lines.get(position).equals(SEPARATOR)
+                && position + 1 < lines.size()
+                && lines.get(position + 1).equals(SEPARATOR);
     }
 
     private static Map<String, List<String>> arguments(String text) {
         var arguments = new LinkedHashMap<String, List<String>>();
-        int at = 0;
-        while (at < text.length()) {
-            if (text.charAt(at) == ' ') {
-                at++;
+        int position = 0;
+        while (position < text.length()) {
+            if (text.charAt(position) == ' ') {
+                position++;
                 continue;
             }
-            int end = at;
+            int end = position;
             int depth = 0;
             while (end < text.length() && (depth > 0 || text.charAt(end) != ' ')) {
                 if (text.charAt(end) == '(') depth++;
                 if (text.charAt(end) == ')') depth--;
                 end++;
             }
-            var argument = text.substring(at, end);
+            var argument = text.substring(position, end);
             int equals = argument.indexOf('=');
             if (equals < 0) {
                 arguments.put(argument, List.of());
             } else {
                 arguments.put(argument.substring(0, equals), list(argument.substring(equals + 1)));
             }
-            at = end;
+            position = end;
         }
         return arguments;
     }
@@ -154,14 +155,14 @@ final class Transcript {
     /** The file with these outputs instead of the expected ones, in the order of the commands. */
     String rewritten(List<String> outputs) {
         var text = new StringBuilder();
-        int at = 0;
+        int position = 0;
         for (int i = 0; i < commands.size(); i++) {
             var command = commands.get(i);
-            while (at < command.first()) text.append(lines.get(at++)).append('\n');
+            while (position < command.first()) text.append(lines.get(position++)).append('\n');
             text.append(outputs.get(i));
-            at = command.end();
+            position = command.end();
         }
-        while (at < lines.size()) text.append(lines.get(at++)).append('\n');
+        while (position < lines.size()) text.append(lines.get(position++)).append('\n');
         return text.toString();
     }
 }

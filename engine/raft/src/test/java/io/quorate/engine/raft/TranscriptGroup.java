@@ -2,6 +2,16 @@ package io.quorate.engine.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.engine.raft.confchange.ConfChange;
+import io.quorate.engine.raft.confchange.ConfChangeCodec;
+import io.quorate.engine.raft.protocol.ConfState;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.raft.protocol.HardState;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageFactory;
+import io.quorate.engine.raft.protocol.Snapshot;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +37,7 @@ import java.util.Random;
  * log-level debug|info|warn|error|none
  * </pre>
  */
-final class TranscriptGroup {
+public final class TranscriptGroup {
     private static final int ELECTION_TICKS = 3;
     private static final int HEARTBEAT_TICKS = 1;
     private static final List<String> LEVELS =
@@ -36,12 +46,12 @@ final class TranscriptGroup {
     /** A member with what is queued for its storages, and each state it went through. */
     private static final class Member {
         final RawNode node;
-        final HistoryStorage storage;
+        final SnapshottingStorage storage;
         final boolean async;
         final ArrayDeque<Message> appendWork = new ArrayDeque<>();
         final ArrayDeque<Message> applyWork = new ArrayDeque<>();
 
-        Member(RawNode node, HistoryStorage storage, boolean async) {
+        Member(RawNode node, SnapshottingStorage storage, boolean async) {
             this.node = node;
             this.storage = storage;
             this.async = async;
@@ -49,11 +59,11 @@ final class TranscriptGroup {
     }
 
     /** Sends the newest state as snapshot, whatever the log was compacted to. */
-    private static final class HistoryStorage implements LogStorage {
+    private static final class SnapshottingStorage implements LogStorage {
         final MemoryLogStorage log = new MemoryLogStorage();
         Snapshot newest;
 
-        HistoryStorage(Snapshot first) {
+        SnapshottingStorage(Snapshot first) {
             newest = first;
         }
 
@@ -94,15 +104,15 @@ final class TranscriptGroup {
     private StringBuilder output = new StringBuilder();
     private String level = "debug";
 
-    private final Trace trace =
-            new Trace() {
+    private final RaftLogger logger =
+            new RaftLogger() {
                 @Override
-                public boolean enabled(Level line) {
+                public boolean isEnabled(Level line) {
                     return LEVELS.indexOf(level) <= line.ordinal();
                 }
 
                 @Override
-                public void line(Level line, String message) {
+                public void log(Level line, String message) {
                     print(line + " " + message + "\n");
                 }
             };
@@ -138,39 +148,47 @@ final class TranscriptGroup {
             throws ProposalDroppedException, CommandException {
         switch (command.name()) {
             case "add-nodes" -> addNodes(command);
-            case "campaign" -> first(command).node.campaign();
+            case "campaign" -> firstMember(command).node.campaign();
             case "compact" -> {
-                first(command).storage.log.compact(Long.parseLong(command.plain().get(1)));
-                printLog(first(command));
+                firstMember(command)
+                        .storage
+                        .log
+                        .compact(Long.parseLong(command.positional().get(1)));
+                printLog(firstMember(command));
             }
             case "deliver-msgs" -> deliver(command);
-            case "process-ready" -> each(command, "handling Ready", this::processReady);
+            case "process-ready" -> forEachMember(command, "handling Ready", this::processReady);
             case "process-append-thread" ->
-                    each(command, "processing append thread", this::processAppend);
+                    forEachMember(command, "processing append thread", this::processAppend);
             case "process-apply-thread" ->
-                    each(command, "processing apply thread", this::processApply);
-            case "log-level" -> level = command.plain().getFirst().toLowerCase();
-            case "raft-log" -> printLog(first(command));
+                    forEachMember(command, "processing apply thread", this::processApply);
+            case "log-level" -> level = command.positional().getFirst().toLowerCase();
+            case "raft-log" -> printLog(firstMember(command));
             case "raft-state" -> members.forEach(this::printState);
             case "set-randomized-election-timeout" ->
-                    first(command).node.raft.randomizedElectionTicks =
+                    firstMember(command).node.raft.randomizedElectionTicks =
                             Integer.parseInt(command.value("timeout", ""));
             case "stabilize" -> stabilize(command);
-            case "status" -> printStatus(first(command));
-            case "tick-election" -> tick(first(command), ELECTION_TICKS);
-            case "tick-heartbeat" -> tick(first(command), HEARTBEAT_TICKS);
+            case "status" -> printStatus(firstMember(command));
+            case "tick-election" -> tick(firstMember(command), ELECTION_TICKS);
+            case "tick-heartbeat" -> tick(firstMember(command), HEARTBEAT_TICKS);
             case "transfer-leadership" ->
                     member(command.value("from", ""))
                             .node
                             .transferLeader(Long.parseLong(command.value("to", "")));
-            case "forget-leader" -> first(command).node.forgetLeader();
-            case "send-snapshot" -> sendSnapshot(first(command), command.plain().get(1));
-            case "propose" -> first(command).node.propose(command.plain().get(1).getBytes(UTF_8));
+            case "forget-leader" -> firstMember(command).node.forgetLeader();
+            case "send-snapshot" -> sendSnapshot(firstMember(command), command.positional().get(1));
+            case "propose" ->
+                    firstMember(command).node.propose(command.positional().get(1).getBytes(UTF_8));
             case "propose-conf-change" -> proposeConfChange(command);
             case "read-index" ->
-                    first(command).node.readIndex(command.plain().get(1).getBytes(UTF_8));
+                    firstMember(command)
+                            .node
+                            .readIndex(command.positional().get(1).getBytes(UTF_8));
             case "report-unreachable" ->
-                    first(command).node.reportUnreachable(Long.parseLong(command.plain().get(1)));
+                    firstMember(command)
+                            .node
+                            .reportUnreachable(Long.parseLong(command.positional().get(1)));
             default -> throw new CommandException("unknown command");
         }
     }
@@ -179,24 +197,24 @@ final class TranscriptGroup {
         return members.get(Integer.parseInt(id) - 1);
     }
 
-    private Member first(Transcript.Command command) {
-        return member(command.plain().getFirst());
+    private Member firstMember(Transcript.Command command) {
+        return member(command.positional().getFirst());
     }
 
     private interface Work {
         void run(Member member);
     }
 
-    private void each(Transcript.Command command, String what, Work work) {
-        var ids = command.plain();
+    private void forEachMember(Transcript.Command command, String heading, Work work) {
+        var ids = command.positional();
         for (var id : ids) {
             if (ids.size() == 1) work.run(member(id));
-            else headed(id, what, () -> work.run(member(id)));
+            else withHeader(id, heading, () -> work.run(member(id)));
         }
     }
 
-    private void headed(Object id, String what, Runnable work) {
-        print("> " + id + " " + what + "\n");
+    private void withHeader(Object id, String heading, Runnable work) {
+        print("> " + id + " " + heading + "\n");
         var outer = output;
         output = new StringBuilder();
         work.run();
@@ -212,9 +230,9 @@ final class TranscriptGroup {
         var conf = new ConfState(voters, learners, List.of(), List.of(), false);
         var content = command.value("content", "").getBytes(UTF_8);
         var snapshot = index == 0 ? Snapshot.NONE : new Snapshot(index, 1, conf, content);
-        int count = Integer.parseInt(command.plain().getFirst());
+        int count = Integer.parseInt(command.positional().getFirst());
         for (int i = 0; i < count; i++) {
-            var storage = new HistoryStorage(snapshot);
+            var storage = new SnapshottingStorage(snapshot);
             if (!snapshot.isEmpty()) storage.log.applySnapshot(snapshot);
             var node = new RawNode(config(command, members.size() + 1, storage, index));
             members.add(new Member(node, storage, command.flag("async-storage-writes")));
@@ -241,7 +259,7 @@ final class TranscriptGroup {
                 false,
                 command.flag("step-down-on-removal"),
                 new Random(id),
-                trace,
+                logger,
                 command.value("read-only", "safe").equals("safe")
                         ? RaftConfig.ReadMode.SAFE
                         : RaftConfig.ReadMode.LEASE_BASED,
@@ -264,12 +282,12 @@ final class TranscriptGroup {
                     default -> throw new CommandException("unknown transition");
                 };
         var encoding = command.flag("v1") ? EntryType.CONF_CHANGE : EntryType.CONF_CHANGE_V2;
-        first(command)
+        firstMember(command)
                 .node
                 .proposeConfChange(new ConfChange(transition, steps, new byte[0], 0, encoding));
     }
 
-    static ConfChange.Step step(String token) {
+    public static ConfChange.Step step(String token) {
         var kind =
                 switch (token.charAt(0)) {
                     case 'v' -> ConfChange.Kind.ADD_NODE;
@@ -287,10 +305,10 @@ final class TranscriptGroup {
 
     private void processReady(Member member) {
         var ready = member.node.ready();
-        print(Describe.ready(ready));
+        print(TranscriptFormatter.ready(ready));
         if (!member.async) {
-            var hard = ready.hardState() == null ? HardState.EMPTY : ready.hardState();
-            store(member, hard, ready.entries(), ready.snapshot());
+            var hardState = ready.hardState() == null ? HardState.EMPTY : ready.hardState();
+            store(member, hardState, ready.entries(), ready.snapshot());
             apply(member, ready.committedEntries());
         }
         for (var message : ready.messages()) {
@@ -350,7 +368,7 @@ final class TranscriptGroup {
     }
 
     private void printWork(Message work) {
-        var alone =
+        var withoutResponses =
                 new Message(
                         work.type(),
                         work.to(),
@@ -366,19 +384,19 @@ final class TranscriptGroup {
                         work.rejectHint(),
                         work.context(),
                         List.of());
-        print("Processing:\n" + Describe.message(alone) + "\n");
+        print("Processing:\n" + TranscriptFormatter.message(withoutResponses) + "\n");
     }
 
     private void printResponses(Message work) {
         print("Responses:\n");
-        for (var response : work.responses()) print(Describe.message(response) + "\n");
+        for (var response : work.responses()) print(TranscriptFormatter.message(response) + "\n");
         inFlight.addAll(work.responses());
     }
 
     private void deliver(Transcript.Command command) {
         var type = command.value("type", "");
         int handled = 0;
-        for (var id : command.plain()) handled += deliver(Long.parseLong(id), type, false);
+        for (var id : command.positional()) handled += deliver(Long.parseLong(id), type, false);
         for (var id : command.values("drop")) handled += deliver(Long.parseLong(id), type, true);
         if (handled == 0) print("no messages\n");
     }
@@ -397,19 +415,19 @@ final class TranscriptGroup {
     }
 
     private int deliver(long id, String type, boolean drop) {
-        var taken = waitingFor(id, type, drop);
+        var matching = waitingFor(id, type, drop);
         var rest = new ArrayList<>(inFlight);
-        rest.removeAll(taken);
+        rest.removeAll(matching);
         inFlight = rest;
-        for (var message : taken) {
-            print((drop ? "dropped: " : "") + Describe.message(message) + "\n");
+        for (var message : matching) {
+            print((drop ? "dropped: " : "") + TranscriptFormatter.message(message) + "\n");
             if (!drop) deliver(members.get((int) id - 1), message);
         }
-        return taken.size();
+        return matching.size();
     }
 
     private void deliver(Member member, Message message) {
-        if (member.node.isFromStranger(message)) {
+        if (member.node.isResponseFromUnknownPeer(message)) {
             print("raft: cannot step as peer not found\n");
             return;
         }
@@ -423,24 +441,24 @@ final class TranscriptGroup {
     private void stabilize(Transcript.Command command) {
         var before = level;
         level = command.value("log-level", level).toLowerCase();
-        var ids = command.plain().stream().map(Integer::parseInt).toList();
-        var some = new ArrayList<Integer>(ids);
-        if (some.isEmpty()) for (int i = 1; i <= members.size(); i++) some.add(i);
+        var ids = command.positional().stream().map(Integer::parseInt).toList();
+        var memberIds = new ArrayList<Integer>(ids);
+        if (memberIds.isEmpty()) for (int i = 1; i <= members.size(); i++) memberIds.add(i);
         boolean busy = true;
         while (busy) {
             busy = false;
-            for (int id : some) {
+            for (int id : memberIds) {
                 if (!members.get(id - 1).node.hasReady()) continue;
-                headed(id, "handling Ready", () -> processReady(members.get(id - 1)));
+                withHeader(id, "handling Ready", () -> processReady(members.get(id - 1)));
                 busy = true;
             }
-            for (int id : some) {
+            for (int id : memberIds) {
                 if (waitingFor(id, "", false).isEmpty()) continue;
-                headed(id, "receiving messages", () -> deliver(id, "", false));
+                withHeader(id, "receiving messages", () -> deliver(id, "", false));
                 busy = true;
             }
-            for (int id : some) busy |= drainAppends(id);
-            for (int id : some) busy |= drainApplies(id);
+            for (int id : memberIds) busy |= drainAppends(id);
+            for (int id : memberIds) busy |= drainApplies(id);
         }
         level = before;
     }
@@ -448,7 +466,7 @@ final class TranscriptGroup {
     private boolean drainAppends(int id) {
         var member = members.get(id - 1);
         if (member.appendWork.isEmpty()) return false;
-        headed(
+        withHeader(
                 id,
                 "processing append thread",
                 () -> {
@@ -460,7 +478,7 @@ final class TranscriptGroup {
     private boolean drainApplies(int id) {
         var member = members.get(id - 1);
         if (member.applyWork.isEmpty()) return false;
-        headed(
+        withHeader(
                 id,
                 "processing apply thread",
                 () -> {
@@ -472,13 +490,13 @@ final class TranscriptGroup {
     private void sendSnapshot(Member from, String to) {
         var status = from.node.status();
         var message =
-                Messages.snapshot(
+                MessageFactory.snapshot(
                         Long.parseLong(to),
                         status.id(),
                         status.hardState().term(),
                         from.storage.snapshot());
         inFlight.add(message);
-        print(Describe.message(message));
+        print(TranscriptFormatter.message(message));
     }
 
     private void printLog(Member member) {
@@ -491,7 +509,7 @@ final class TranscriptGroup {
         }
         try {
             var all = log.entries(log.firstIndex(), log.lastIndex() + 1, RaftLogView.NO_LIMIT);
-            print(Describe.entries(all));
+            print(TranscriptFormatter.entries(all));
         } catch (LogStorage.CompactedException | LogStorage.UnavailableException e) {
             throw new AssertionError(e);
         }
@@ -506,14 +524,14 @@ final class TranscriptGroup {
                 "%d: %s %s Term:%d Lead:%d\n"
                         .formatted(
                                 status.id(),
-                                Describe.role(status.softState().role()),
+                                TranscriptFormatter.role(status.softState().role()),
                                 voter ? "(Voter)" : "(Non-Voter)",
                                 status.hardState().term(),
                                 status.softState().leader()));
     }
 
     private void printStatus(Member member) {
-        if (member.node.status().softState().role() != Role.LEADER) return;
+        if (member.node.status().softState().role() != RaftRole.LEADER) return;
         for (var progress : member.node.raft.tracker.members()) {
             print(Long.toUnsignedString(progress.id) + ": " + progress + "\n");
         }

@@ -3,6 +3,9 @@ package io.quorate.engine.raft;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.quorate.engine.raft.confchange.ConfChangeTest;
+import io.quorate.engine.raft.quorum.QuorumTest;
+
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
@@ -23,37 +26,38 @@ import java.util.stream.Stream;
  * diff is then the change of behaviour to review.
  */
 class TranscriptTest {
-    private static final Path OURS = Path.of("src/test/resources/transcripts");
+    private static final Path BUNDLED = Path.of("src/test/resources/transcripts");
 
     private interface Interpreter {
         String run(Transcript.Command command);
     }
 
     @TestFactory
-    Stream<DynamicTest> ours() {
+    Stream<DynamicTest> bundledTranscripts() {
         boolean rewrite = Boolean.getBoolean("quorate.raft.transcripts.rewrite");
-        return tests(OURS, () -> new TranscriptGroup()::run, rewrite);
+        return tests(BUNDLED, () -> new TranscriptGroup()::run, rewrite);
     }
 
     @TestFactory
-    Stream<DynamicTest> theirs() {
-        return theirs(".", () -> new TranscriptGroup()::run);
+    Stream<DynamicTest> etcdTranscripts() {
+        return etcdTranscripts(".", () -> new TranscriptGroup()::run);
     }
 
     @TestFactory
-    Stream<DynamicTest> theirQuorums() {
-        return theirs("../quorum/testdata", () -> QuorumTest::run);
+    Stream<DynamicTest> etcdQuorumTranscripts() {
+        return etcdTranscripts("../quorum/testdata", () -> QuorumTest::run);
     }
 
     @TestFactory
-    Stream<DynamicTest> theirMembershipChanges() {
-        return theirs("../confchange/testdata", () -> new ConfChangeTest.Changes()::run);
+    Stream<DynamicTest> etcdConfChangeTranscripts() {
+        return etcdTranscripts("../confchange/testdata", () -> new ConfChangeTest.Fixture()::run);
     }
 
-    private static Stream<DynamicTest> theirs(String place, Supplier<Interpreter> interpreter) {
+    private static Stream<DynamicTest> etcdTranscripts(
+            String relativePath, Supplier<Interpreter> interpreter) {
         var directory = System.getProperty("quorate.raft.transcripts", "");
         if (directory.isEmpty()) return Stream.empty();
-        var path = Path.of(directory).resolve(place);
+        var path = Path.of(directory).resolve(relativePath);
         return Files.isDirectory(path) ? tests(path, interpreter, false) : Stream.empty();
     }
 

@@ -2,21 +2,37 @@ package io.quorate.engine.server;
 
 import static java.lang.System.Logger.Level.INFO;
 
-import io.quorate.api.listener.ConfigException;
-import io.quorate.api.listener.Listener;
-import io.quorate.api.text.LogFields;
-import io.quorate.api.text.MemberUrl;
-import io.quorate.engine.calls.AuditTrail;
-import io.quorate.engine.calls.Oversight;
-import io.quorate.engine.metrics.MetricRegistry;
-import io.quorate.engine.node.ClusterSettings;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.http.server.HttpListener;
+import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
-import io.quorate.engine.node.NodeConfig;
 import io.quorate.engine.node.NodeListener;
-import io.quorate.engine.node.RunningCluster;
-import io.quorate.engine.node.StorageMetrics;
-import io.quorate.engine.pages.Rest;
-import io.quorate.engine.server.PluginRegistry.Found;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.node.metrics.StorageMetrics;
+import io.quorate.engine.server.bootstrap.ClusterJoiner;
+import io.quorate.engine.server.bootstrap.InitialMembership;
+import io.quorate.engine.server.bootstrap.MembershipDiscovery;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.network.ClientListeners;
+import io.quorate.engine.server.network.HttpExtensions;
+import io.quorate.engine.server.network.PeerHttpServer;
+import io.quorate.engine.server.network.PeerNetwork;
+import io.quorate.engine.server.network.RequestPoliciesFactory;
+import io.quorate.engine.server.network.ServerTls;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
+import io.quorate.engine.server.process.MemoryLock;
+import io.quorate.engine.server.process.ResourceLimits;
+import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.StartupDefragmenter;
+import io.quorate.engine.server.storage.Stores;
+import io.quorate.engine.service.http.HttpRoutes;
+import io.quorate.engine.service.policy.AuditTrail;
+import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.transport.TransportException;
 
@@ -38,7 +54,7 @@ public final class EtcdServer implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
     private final ServerConfig config;
-    private final Secrets secrets;
+    private final ServerTls tls;
     private final MetricRegistry metrics;
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
     private final CompletableFuture<Void> terminated = new CompletableFuture<>();
@@ -47,24 +63,24 @@ public final class EtcdServer implements AutoCloseable {
     private final AtomicBoolean closing = new AtomicBoolean();
     private final Stores stores;
     private final Node node;
-    private final Rest rest;
-    private final PeerPages pages = new PeerPages();
+    private final HttpRoutes routes;
+    private final PeerHttpServer peerHttp = new PeerHttpServer();
     private final PeerNetwork network;
     private final ClientListeners clients;
 
     private EtcdServer(
             ServerConfig config,
             PluginRegistry plugins,
-            ChosenFrontEnds frontEnds,
+            HttpExtensions extensions,
             DataDirectory directory,
-            InitialCluster cluster,
-            Optional<RunningCluster> running,
-            Secrets secrets,
+            InitialMembership cluster,
+            Optional<ExistingCluster> running,
+            ServerTls tls,
             MetricRegistry metrics,
-            Oversight oversight) {
+            RequestPolicies policies) {
         this.config = config;
         this.metrics = metrics;
-        this.secrets = secrets;
+        this.tls = tls;
         CompletableFuture<Node> started = new CompletableFuture<>();
         StorageMetrics timings = new StorageMetrics(metrics);
         this.network =
@@ -72,49 +88,51 @@ public final class EtcdServer implements AutoCloseable {
                         plugins.transport(config.cluster().transport()),
                         config.cluster().settings(),
                         config.addresses().listenPeer(),
-                        config.machine().reusePort(),
-                        secrets,
+                        config.hostOptions().reusePort(),
+                        tls,
                         metrics,
-                        pages,
+                        peerHttp,
                         directory.incomingSnapshot());
         this.stores =
-                StartException.in(() ->
+                StartException.wrapping(() ->
                         Stores.open(
                                 config.storage(),
                                 directory,
                                 plugins,
                                 timings::observe,
-                                failure -> started.thenAccept(member -> member.fail(failure))));
-        defragmentFirst();
+                                failure ->
+                                        started.thenAccept(
+                                                runningNode -> runningNode.fail(failure))));
+        defragmentIfNeeded();
         this.node = startNode(plugins, directory, cluster, running);
         started.complete(node);
-        this.rest =
-                new Rest(
+        this.routes =
+                new HttpRoutes(
                         node,
                         metrics,
-                        config.web().corsOrigins(),
-                        config.web().hostWhitelist(),
-                        config.web().commandLine());
+                        config.http().corsOrigins(),
+                        config.http().hostWhitelist(),
+                        config.http().commandLine());
         this.clients =
                 new ClientListeners(
                         config,
-                        secrets,
+                        tls,
                         node,
-                        rest,
-                        frontEnds,
+                        routes,
+                        extensions,
                         metrics,
-                        oversight,
+                        policies,
                         ready,
                         closing::get);
-        config.features().forEach(this::show);
+        config.features().forEach(this::registerFeatureMetric);
     }
 
     /** Gives free space back before the start, where there is more than the flag allows (FL-98). */
-    private void defragmentFirst() {
-        long megabytes = config.machine().startDefragMegabytes();
+    private void defragmentIfNeeded() {
+        long megabytes = config.hostOptions().defragThresholdMegabytes();
         if (megabytes == 0) return;
         try {
-            StartDefrag.run(stores.state(), megabytes);
+            StartupDefragmenter.run(stores.state(), megabytes);
         } catch (RuntimeException | Error e) {
             stores.log().close();
             stores.state().close();
@@ -124,7 +142,7 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     /** Shows a feature gate as a metric (ME-10). */
-    private void show(ServerConfig.Feature feature) {
+    private void registerFeatureMetric(ServerConfig.Feature feature) {
         metrics.gauge(
                         "etcd_server_feature_enabled",
                         "Whether or not a feature is enabled. 1 is enabled, 0 is not.",
@@ -142,33 +160,35 @@ public final class EtcdServer implements AutoCloseable {
     private Node startNode(
             PluginRegistry plugins,
             DataDirectory directory,
-            InitialCluster cluster,
-            Optional<RunningCluster> running) {
+            InitialMembership cluster,
+            Optional<ExistingCluster> running) {
         boolean started = false;
         try {
-            boolean again = !directory.fresh() && stores.untouched();
-            InitialCluster founders = again ? Discovery.find(config, plugins, true) : cluster;
-            NodeConfig settings = nodeConfig(founders);
+            boolean resumeFirstStart = !directory.isNew() && stores.isUninitialized();
+            InitialMembership membership =
+                    resumeFirstStart ? MembershipDiscovery.find(config, plugins, true) : cluster;
+            NodeConfig settings = nodeConfig(membership);
             var stored = Optional.ofNullable(stores.log().identity());
-            Node replica =
+            Node startedNode =
                     Node.start(
                             settings,
                             clusterSettings(
-                                    again
-                                            ? Joining.running(config, founders, secrets, stored)
+                                    resumeFirstStart
+                                            ? ClusterJoiner.findRunningCluster(
+                                                    config, membership, tls, stored)
                                             : running),
                             stores.log(),
                             stores.state(),
                             metrics,
-                            new End());
+                            new Lifecycle());
             started = true;
-            return replica;
+            return startedNode;
         } catch (TransportException e) {
             throw new StartException(e.getMessage(), e);
         } catch (IllegalArgumentException e) {
             throw new ConfigException(e.getMessage(), e);
         } finally {
-            if (!started) stores.abandon();
+            if (!started) stores.closeAll();
         }
     }
 
@@ -177,7 +197,7 @@ public final class EtcdServer implements AutoCloseable {
      * to {@link #start} serves its first call sooner by it. Not needed for anything else.
      */
     public static void preload() {
-        Thread.ofPlatform().daemon().name("load-web-server").start(Listener::load);
+        Thread.ofPlatform().daemon().name("load-web-server").start(HttpListener::preloadClasses);
     }
 
     /**
@@ -189,41 +209,48 @@ public final class EtcdServer implements AutoCloseable {
      * @throws StorageException for storage that cannot be opened
      */
     public static EtcdServer start(ServerConfig config) {
-        MachineLimits.check(config);
+        ResourceLimits.check(config);
         ServerConfig.Addresses addresses = config.addresses();
-        DataDirectory directory = StartException.in(() -> DataDirectory.inspect(config));
-        Secrets secrets = Secrets.of(config);
-        if (config.machine().lockMemory()) MemoryLock.lock();
-        boolean reusePort = config.machine().reusePort();
+        DataDirectory directory = StartException.wrapping(() -> DataDirectory.inspect(config));
+        ServerTls tls = ServerTls.of(config);
+        if (config.hostOptions().lockMemory()) MemoryLock.lock();
+        boolean reusePort = config.hostOptions().reusePort();
         LOG.log(
                 INFO,
                 "configuring peer listeners",
-                LogFields.of("listen-peer-urls", MemberUrl.texts(addresses.listenPeer())));
-        Listener.probe(addresses.listenPeer(), reusePort);
+                LogFields.of("listen-peer-urls", MemberUrl.toStrings(addresses.listenPeer())));
+        HttpListener.checkBindable(addresses.listenPeer(), reusePort);
         LOG.log(
                 INFO,
                 "configuring client listeners",
-                LogFields.of("listen-client-urls", MemberUrl.texts(addresses.listenClient())));
-        Listener.probe(addresses.listenAllClient(), reusePort);
-        Listener.probe(addresses.listenMetrics(), reusePort);
-        PluginRegistry plugins = StartException.in(() -> plugins(config));
-        ChosenFrontEnds frontEnds = new ChosenFrontEnds(config, plugins);
-        InitialCluster cluster = Discovery.find(config, plugins, directory.fresh());
-        LoggedSettings.log(config, directory.fresh(), cluster);
-        Optional<RunningCluster> running =
-                directory.fresh()
-                        ? Joining.running(config, cluster, secrets, Optional.empty())
+                LogFields.of("listen-client-urls", MemberUrl.toStrings(addresses.listenClient())));
+        HttpListener.checkBindable(addresses.allClientListenUrls(), reusePort);
+        HttpListener.checkBindable(addresses.listenMetrics(), reusePort);
+        PluginRegistry plugins = StartException.wrapping(() -> plugins(config));
+        HttpExtensions extensions = new HttpExtensions(config, plugins);
+        InitialMembership cluster = MembershipDiscovery.find(config, plugins, directory.isNew());
+        ConfigLogFields.logStartup(config, directory.isNew(), cluster);
+        Optional<ExistingCluster> running =
+                directory.isNew()
+                        ? ClusterJoiner.findRunningCluster(config, cluster, tls, Optional.empty())
                         : Optional.empty();
         MetricRegistry metrics = new MetricRegistry();
-        Oversight oversight = CallOversight.open(config, plugins, metrics);
+        RequestPolicies policies = RequestPoliciesFactory.open(config, plugins, metrics);
         EtcdServer server;
         try {
             server =
                     new EtcdServer(
-                            config, plugins, frontEnds, directory, cluster, running, secrets,
-                            metrics, oversight);
+                            config,
+                            plugins,
+                            extensions,
+                            directory,
+                            cluster,
+                            running,
+                            tls,
+                            metrics,
+                            policies);
         } catch (RuntimeException | Error e) {
-            oversight.audit().ifPresent(AuditTrail::close);
+            policies.audit().ifPresent(AuditTrail::close);
             throw e;
         }
         try {
@@ -233,7 +260,7 @@ public final class EtcdServer implements AutoCloseable {
             server.close();
             throw e;
         }
-        server.node.ready().whenComplete(server::joined);
+        server.node.ready().whenComplete(server::onNodeReady);
         server.listening.complete(null);
         return server;
     }
@@ -250,7 +277,7 @@ public final class EtcdServer implements AutoCloseable {
 
     /** Where clients are served; ports that the system chose are filled in. */
     public List<MemberUrl> clientUrls() {
-        return clients.bound();
+        return clients.boundUrls();
     }
 
     /** The replica, for programs that embed a server. It belongs to the server. */
@@ -265,7 +292,7 @@ public final class EtcdServer implements AutoCloseable {
     @Override
     public void close() {
         if (!closing.compareAndSet(false, true)) return;
-        LOG.log(INFO, "closing etcd server", LoggedSettings.names(config));
+        LOG.log(INFO, "closing etcd server", ConfigLogFields.identity(config));
         try {
             clients.close();
         } finally {
@@ -273,11 +300,11 @@ public final class EtcdServer implements AutoCloseable {
                 node.close();
             } finally {
                 stores.close();
-                pages.close();
+                peerHttp.close();
                 for (String address : network.addresses()) {
                     LOG.log(INFO, "stopped serving peer traffic", LogFields.of("address", address));
                 }
-                LOG.log(INFO, "closed etcd server", LoggedSettings.names(config));
+                LOG.log(INFO, "closed etcd server", ConfigLogFields.identity(config));
                 ready.cancel(false);
                 terminated.complete(null);
             }
@@ -285,18 +312,18 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     private void servePeers() {
-        pages.start(rest);
+        peerHttp.start(routes);
         for (String address : network.addresses()) {
             LOG.log(INFO, "serving peer traffic", LogFields.of("address", address));
         }
         Map<String, Object> fields =
                 LogFields.of("local-member-id", Long.toHexString(node.memberId()));
-        fields.putAll(LoggedSettings.addresses(config));
+        fields.putAll(ConfigLogFields.addresses(config));
         LOG.log(INFO, "now serving peer/client/metrics", fields);
     }
 
     /** Called once, by a thread of the replica, which what follows must not hold up. */
-    private void joined(Void nothing, Throwable failure) {
+    private void onNodeReady(Void unused, Throwable failure) {
         if (failure != null) {
             ready.completeExceptionally(failure);
             return;
@@ -316,7 +343,7 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     /** How the end of the replica reaches the program that runs this server. */
-    private final class End implements NodeListener {
+    private final class Lifecycle implements NodeListener {
         @Override
         public void failed(Throwable cause) {
             EtcdServer.this.failed(cause);
@@ -330,7 +357,7 @@ public final class EtcdServer implements AutoCloseable {
         }
     }
 
-    private ClusterSettings clusterSettings(Optional<RunningCluster> running) {
+    private ClusterSettings clusterSettings(Optional<ExistingCluster> running) {
         ServerConfig.Cluster cluster = config.cluster();
         return new ClusterSettings(
                 Optional.of(network),
@@ -341,33 +368,33 @@ public final class EtcdServer implements AutoCloseable {
                 cluster.electionTickAdvance());
     }
 
-    private NodeConfig nodeConfig(InitialCluster cluster) {
+    private NodeConfig nodeConfig(InitialMembership cluster) {
         ServerConfig.Raft raft = config.raft();
-        List<String> advertised = MemberUrl.texts(config.addresses().advertisePeer());
+        List<String> advertised = MemberUrl.toStrings(config.addresses().advertisePeer());
         return new NodeConfig(
                 config.name(),
-                MemberUrl.texts(config.addresses().advertiseClient()),
+                MemberUrl.toStrings(config.addresses().advertiseClient()),
                 // The others know a founder by what they found, which may be written otherwise.
-                config.bootstrap().existing() ? advertised : cluster.ownUrls(),
+                config.bootstrap().existing() ? advertised : cluster.localPeerUrls(),
                 cluster.urls(),
                 cluster.token(),
                 raft.snapshotCount(),
                 NodeConfig.DEFAULT_CHECKPOINT_BYTES,
                 raft.catchUpEntries(),
-                NodeConfig.DEFAULT_LOG_BYTES_MAX,
+                NodeConfig.DEFAULT_MAX_LOG_BYTES,
                 raft.heartbeat(),
                 raft.electionTicks(),
-                config.limits().requestBytesMax(),
+                config.limits().maxRequestBytes(),
                 raft.preVote(),
                 raft.leaseCheckpoint(),
-                config.upkeep(),
+                config.maintenance(),
                 config.auth().tokens());
     }
 
     private static PluginRegistry plugins(ServerConfig config) {
         PluginRegistry plugins = PluginRegistry.load(config.storage().plugins());
         plugins.require(config.storage().required());
-        for (Found plugin : plugins.all()) {
+        for (StoragePlugin plugin : plugins.storagePlugins()) {
             LOG.log(
                     INFO,
                     "found storage plugin",
@@ -375,7 +402,7 @@ public final class EtcdServer implements AutoCloseable {
                             "name",
                             plugin.name(),
                             "parts",
-                            plugin.halves(),
+                            plugin.partNames(),
                             "version",
                             plugin.version(),
                             "location",

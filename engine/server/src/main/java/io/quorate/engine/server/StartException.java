@@ -1,6 +1,6 @@
 package io.quorate.engine.server;
 
-import io.quorate.api.listener.ConfigException;
+import io.quorate.api.http.server.ConfigException;
 
 import java.util.function.Supplier;
 
@@ -12,10 +12,10 @@ public final class StartException extends ConfigException {
         super(message, cause);
     }
 
-    /** Makes every refusal of {@code opening} one of these. */
-    static <T> T in(Supplier<T> opening) {
+    /** Makes every refusal of {@code step} one of these. */
+    static <T> T wrapping(Supplier<T> step) {
         try {
-            return opening.get();
+            return step.get();
         } catch (ConfigException e) {
             throw new StartException(e.getMessage(), e);
         }

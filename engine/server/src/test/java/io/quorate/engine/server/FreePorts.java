@@ -12,22 +12,22 @@ import java.util.concurrent.ThreadLocalRandom;
  * Ports to listen on again and again: below those that Linux gives to connections which go out, one
  * of which could take a port while nobody listens on it.
  */
-final class FreePorts {
+public final class FreePorts {
     private static final int FIRST = 15_000;
     private static final int END = 32_000;
 
     /** Test JVMs run concurrently. Each uses the ports that equal its fork number modulo 8. */
     private static final int FORK = Integer.getInteger("quorate.fork", 1);
 
-    private static final Set<Integer> GIVEN = ConcurrentHashMap.newKeySet();
+    private static final Set<Integer> ALLOCATED = ConcurrentHashMap.newKeySet();
 
     private FreePorts() {}
 
     /** One that is free now, and that nobody in this process got before. */
-    static int next() throws IOException {
+    public static int next() throws IOException {
         while (true) {
             int port = 8 * ThreadLocalRandom.current().nextInt(FIRST / 8, END / 8) + FORK % 8;
-            if (GIVEN.add(port) && isFree(port)) return port;
+            if (ALLOCATED.add(port) && isFree(port)) return port;
         }
     }
 

@@ -26,17 +26,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** A member in this process and a client of it. */
-final class LiveMember implements AutoCloseable {
+public final class LiveMember implements AutoCloseable {
     private final Path dataDir;
-    final EtcdServer server;
-    final ManagedChannel channel;
-    final KVGrpc.KVBlockingStub kv;
+    public final EtcdServer server;
+    public final ManagedChannel channel;
+    public final KVGrpc.KVBlockingStub kv;
     final MaintenanceGrpc.MaintenanceBlockingStub maintenance;
 
     /** Starts one on a data directory, and waits until it serves. */
-    LiveMember(Path dataDir, String plugin) throws Exception {
+    public LiveMember(Path dataDir, String plugin) throws Exception {
         this.dataDir = dataDir;
-        server = EtcdServer.start(EtcdServerTest.config(dataDir, plugin));
+        server = EtcdServer.start(EtcdServerIT.config(dataDir, plugin));
         server.ready().get(60, TimeUnit.SECONDS);
         channel =
                 NettyChannelBuilder.forTarget(server.clientUrls().getFirst().hostPort())
@@ -46,27 +46,27 @@ final class LiveMember implements AutoCloseable {
         maintenance = MaintenanceGrpc.newBlockingStub(channel);
     }
 
-    long put(String key, String value) {
+    public long put(String key, String value) {
         return kv.put(PutRequest.newBuilder().setKey(utf8(key)).setValue(utf8(value)).build())
                 .getHeader()
                 .getRevision();
     }
 
-    String get(String key) {
+    public String get(String key) {
         return find(key).getValue().toStringUtf8();
     }
 
     /** The key, empty where there is none. */
-    KeyValue find(String key) {
-        var answer = kv.range(RangeRequest.newBuilder().setKey(utf8(key)).build());
-        return answer.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : answer.getKvs(0);
+    public KeyValue find(String key) {
+        var response = kv.range(RangeRequest.newBuilder().setKey(utf8(key)).build());
+        return response.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : response.getKvs(0);
     }
 
-    int hash() {
+    public int hash() {
         return maintenance.hashKV(HashKVRequest.getDefaultInstance()).getHash();
     }
 
-    void save(Path file) throws IOException {
+    public void save(Path file) throws IOException {
         Iterator<SnapshotResponse> stream =
                 maintenance.snapshot(SnapshotRequest.getDefaultInstance());
         try (OutputStream out = Files.newOutputStream(file)) {
@@ -80,27 +80,29 @@ final class LiveMember implements AutoCloseable {
      * @param form what to send, such as {@code value=1&ttl=9}; empty to read
      * @return the answer
      */
-    String v2(String key, String form) throws IOException {
+    public String v2(String key, String form) throws IOException {
         URI url =
                 URI.create(
                         "http://" + server.clientUrls().getFirst().hostPort() + "/v2/keys" + key);
-        HttpURLConnection call = (HttpURLConnection) url.toURL().openConnection();
+        HttpURLConnection connection = (HttpURLConnection) url.toURL().openConnection();
         if (!form.isEmpty()) {
-            call.setRequestMethod("PUT");
-            call.setDoOutput(true);
-            call.setRequestProperty("Content-Type", "application/x-www-form-urlencoded");
-            call.getOutputStream().write(form.getBytes(StandardCharsets.UTF_8));
+            connection.setRequestMethod("PUT");
+            connection.setDoOutput(true);
+            connection.setRequestProperty("Content-Type", "application/x-www-form-urlencoded");
+            connection.getOutputStream().write(form.getBytes(StandardCharsets.UTF_8));
         }
         try (InputStream in =
-                call.getResponseCode() < 400 ? call.getInputStream() : call.getErrorStream()) {
+                connection.getResponseCode() < 400
+                        ? connection.getInputStream()
+                        : connection.getErrorStream()) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 
     /** Copies its files while it runs and has nothing to do: what a crash would leave. */
-    void crashInto(Path copy) throws IOException {
-        try (Stream<Path> all = Files.walk(dataDir)) {
-            for (Path file : all.toList()) {
+    public void copyAsCrashed(Path copy) throws IOException {
+        try (Stream<Path> files = Files.walk(dataDir)) {
+            for (Path file : files.toList()) {
                 Files.copy(file, copy.resolve(dataDir.relativize(file).toString()));
             }
         }

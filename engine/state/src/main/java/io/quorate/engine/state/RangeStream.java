@@ -1,5 +1,11 @@
 package io.quorate.engine.state;
 
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.RangeResult;
+
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
@@ -11,7 +17,7 @@ import java.util.NoSuchElementException;
  * compaction passes its revision meanwhile. Used by one thread.
  */
 public final class RangeStream implements Iterator<RangeStream.Chunk> {
-    private static final long FIRST_LIMIT = 10;
+    private static final long INITIAL_CHUNK_LIMIT = 10;
 
     /** Bytes of a KeyValue in a message beside its key and value, roughly. */
     private static final long OVERHEAD_BYTES = 24;
@@ -21,9 +27,9 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     private final long targetBytes;
 
     private byte[] nextKey;
-    private long pinned;
-    private long header;
-    private long left;
+    private long readRevision;
+    private long headerRevision;
+    private long remaining;
     private long chunkLimit;
     private long count;
     private boolean done;
@@ -33,9 +39,9 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
         this.query = query;
         this.targetBytes = targetBytes;
         nextKey = query.key();
-        pinned = query.revision();
-        left = query.limit() <= 0 ? Long.MAX_VALUE : query.limit();
-        chunkLimit = FIRST_LIMIT;
+        readRevision = query.revision();
+        remaining = query.limit() <= 0 ? Long.MAX_VALUE : query.limit();
+        chunkLimit = INITIAL_CHUNK_LIMIT;
     }
 
     @Override
@@ -52,38 +58,38 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     public Chunk next() {
         if (done) throw new NoSuchElementException();
         if (query.countOnly()) {
-            RangeResult counted = machine.range(part(left));
+            RangeResult counted = machine.range(chunkQuery(remaining));
             pin(counted.revision());
-            return last(counted, counted.count());
+            return lastChunk(counted, counted.count());
         }
-        RangeResult read = machine.page(part(Math.min(chunkLimit, left)));
-        if (header == 0) pin(read.revision());
-        count += read.kvs().size();
-        left -= read.kvs().size();
-        if (!read.more()) return last(read, count);
-        byte[] lastKey = read.kvs().getLast().key();
+        RangeResult result = machine.page(chunkQuery(Math.min(chunkLimit, remaining)));
+        if (headerRevision == 0) pin(result.revision());
+        count += result.kvs().size();
+        remaining -= result.kvs().size();
+        if (!result.more()) return lastChunk(result, count);
+        byte[] lastKey = result.kvs().getLast().key();
         nextKey = Arrays.copyOf(lastKey, lastKey.length + 1);
-        if (left == 0) return last(read, count + countRest());
-        chunkLimit = adjusted(bytes(read));
-        return new Chunk(new RangeResult(0, read.kvs(), false, 0), false);
+        if (remaining == 0) return lastChunk(result, count + countRemaining());
+        chunkLimit = nextChunkLimit(bytes(result));
+        return new Chunk(new RangeResult(0, result.kvs(), false, 0), false);
     }
 
     private void pin(long revision) {
-        header = revision;
-        if (pinned <= 0) pinned = revision;
+        headerRevision = revision;
+        if (readRevision <= 0) readRevision = revision;
     }
 
-    private Chunk last(RangeResult read, long total) {
+    private Chunk lastChunk(RangeResult result, long total) {
         done = true;
-        return new Chunk(new RangeResult(header, read.kvs(), read.more(), total), true);
+        return new Chunk(new RangeResult(headerRevision, result.kvs(), result.more(), total), true);
     }
 
-    private RangeQuery part(long limit) {
+    private RangeQuery chunkQuery(long limit) {
         return new RangeQuery(
                 nextKey,
                 rangeEnd(),
                 limit,
-                pinned,
+                readRevision,
                 query.order(),
                 query.sortTarget(),
                 query.keysOnly(),
@@ -98,16 +104,16 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
         return query.rangeEnd();
     }
 
-    private long countRest() {
-        RangeQuery all = part(0);
+    private long countRemaining() {
+        RangeQuery rest = chunkQuery(0);
         return machine.range(
                         new RangeQuery(
-                                all.key(),
-                                all.rangeEnd(),
+                                rest.key(),
+                                rest.rangeEnd(),
                                 0,
-                                pinned,
-                                all.order(),
-                                all.sortTarget(),
+                                readRevision,
+                                rest.order(),
+                                rest.sortTarget(),
                                 false,
                                 true,
                                 0,
@@ -118,15 +124,15 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     }
 
     /** Doubles or halves far from the target only, so that it does not swing around it (KV-26). */
-    private long adjusted(long bytes) {
+    private long nextChunkLimit(long bytes) {
         if (bytes < targetBytes / 2) return chunkLimit * 2;
         if (bytes > targetBytes * 2) return Math.max(1, chunkLimit / 2);
         return chunkLimit;
     }
 
-    private static long bytes(RangeResult read) {
+    private static long bytes(RangeResult result) {
         long bytes = 0;
-        for (KeyValue kv : read.kvs()) {
+        for (KeyValue kv : result.kvs()) {
             bytes += kv.key().length + kv.value().length + OVERHEAD_BYTES;
         }
         return bytes;
@@ -135,8 +141,8 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     /**
      * A piece of the answer.
      *
-     * @param part what it adds; revision, more and count are zero but in the last one (KV-27)
+     * @param result what it adds; revision, more and count are zero but in the last one (KV-27)
      * @param last whether it is the last one
      */
-    public record Chunk(RangeResult part, boolean last) {}
+    public record Chunk(RangeResult result, boolean last) {}
 }

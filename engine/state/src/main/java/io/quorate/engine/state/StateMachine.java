@@ -1,12 +1,43 @@
 package io.quorate.engine.state;
 
-import io.quorate.engine.tree.Tree;
-import io.quorate.engine.tree.TreeAnswer;
-import io.quorate.engine.tree.TreeCommand;
-import io.quorate.spi.storage.Applied;
-import io.quorate.spi.storage.Install;
+import io.quorate.engine.state.alarm.AlarmStore;
+import io.quorate.engine.state.auth.AuthState;
+import io.quorate.engine.state.auth.CommandAuthorizer;
+import io.quorate.engine.state.command.AuthCommand;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.RequestValidator;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.compat.CompatibilityMode;
+import io.quorate.engine.state.compat.EtcdApplySettings;
+import io.quorate.engine.state.compat.EtcdReleaseLine;
+import io.quorate.engine.state.lease.Lease;
+import io.quorate.engine.state.membership.Membership;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.DowngradeInfo;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.mvcc.CompactionReport;
+import io.quorate.engine.state.mvcc.Compactor;
+import io.quorate.engine.state.mvcc.IndexSnapshot;
+import io.quorate.engine.state.mvcc.KeyScan;
+import io.quorate.engine.state.mvcc.KvHash;
+import io.quorate.engine.state.mvcc.KvHasher;
+import io.quorate.engine.state.mvcc.ReadTxn;
+import io.quorate.engine.state.mvcc.RecordReader;
+import io.quorate.engine.state.mvcc.StateSeqLock;
+import io.quorate.engine.state.mvcc.TxnPlan;
+import io.quorate.engine.state.watch.EventHistory;
+import io.quorate.engine.state.watch.WatchHub;
+import io.quorate.engine.v2store.V2Command;
+import io.quorate.engine.v2store.V2Result;
+import io.quorate.engine.v2store.V2Store;
 import io.quorate.spi.storage.IoThread;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.WriteBatch;
 
@@ -39,29 +70,29 @@ import java.util.function.Function;
  *
  * <p>Compaction has two parts. The command makes old revisions unreadable at once. Their rows go in
  * bounded steps that the caller makes between its apply batches: while {@link
- * #compactionPending()}, it calls {@link #compactStep} and then {@link #commit}, best with a pause
- * in between (SE-12: 1000 rows, 10 ms). A crash between two steps does no harm: the rest follows
- * after the next open.
+ * #isCompactionPending()}, it calls {@link #compactStep} and then {@link #commit}, best with a
+ * pause in between (SE-12: 1000 rows, 10 ms). A crash between two steps does no harm: the rest
+ * follows after the next open.
  */
 public final class StateMachine implements AutoCloseable {
     /** A caller that waits for its answer to the end. */
-    static final BooleanSupplier STAYS = () -> false;
+    static final BooleanSupplier NEVER_CANCELED = () -> false;
 
     /** The meta row of {@link #v2IndexAtAuthEnable}. etcd has none, so it is not hashed. */
     static final String AUTH_ENABLED_AT = "authEnabledAt";
 
     private final StateStore store;
     private final StateOptions options;
-    private final History history;
-    private volatile Content content;
-    private final TreeStore tree;
-    private final Replacement replacement = new Replacement();
+    private final EventHistory history;
+    private volatile StateComponents components;
+    private final PersistentV2Store v2Store;
+    private final StateSeqLock seqLock = new StateSeqLock();
     private final WatchHub watches;
-    private volatile Published published;
-    private volatile Rules rules;
+    private volatile IndexSnapshot snapshot;
+    private volatile CompatibilityMode compatibilityMode;
 
     /**
-     * What {@link Compaction#committed} was told, or will be when the commit is complete; -1 after
+     * What {@link Compactor#committed} was told, or will be when the commit is complete; -1 after
      * one that found no space, for then the next one tells.
      */
     private volatile long compactionCommitted = -1;
@@ -69,18 +100,18 @@ public final class StateMachine implements AutoCloseable {
     private StateMachine(
             StateStore store,
             StateOptions options,
-            Content content,
-            TreeStore tree,
-            History history,
+            StateComponents components,
+            PersistentV2Store v2Store,
+            EventHistory history,
             Executor dispatcher) {
         this.store = store;
         this.options = options;
         this.history = history;
-        this.content = content;
-        this.tree = tree;
-        this.rules = Rules.of(content.meta());
+        this.components = components;
+        this.v2Store = v2Store;
+        this.compatibilityMode = CompatibilityMode.load(components.meta());
         publish(store.applied());
-        this.watches = new WatchHub(store, history, () -> published, replacement, dispatcher);
+        this.watches = new WatchHub(store, history, () -> snapshot, seqLock, dispatcher);
     }
 
     /** Opens over a store, whose position it takes; rebuilds the key index from it. */
@@ -98,25 +129,26 @@ public final class StateMachine implements AutoCloseable {
      * seconds for each million rows.
      *
      * @param dispatcher hands events to watches: runs a short task soon, never rejects one
-     * @throws io.quorate.spi.storage.StorageException.Corruption when a row is not what it must be
+     * @throws io.quorate.spi.storage.StorageException.CorruptionException when a row is not what it
+     *     must be
      */
     public static StateMachine open(StateStore store, StateOptions options, Executor dispatcher) {
         try (ReadView view = store.view()) {
-            History history = new History(0, options.historyBytes());
-            Content content = Content.of(view, store, options, history);
+            EventHistory history = new EventHistory(0, options.historyBytes());
+            StateComponents components = StateComponents.load(view, store, options, history);
             return new StateMachine(
-                    store, options, content, new TreeStore(view), history, dispatcher);
+                    store, options, components, new PersistentV2Store(view), history, dispatcher);
         }
     }
 
     /** The keys of the v2 API that a view holds. Takes about a second for each million. */
-    public static Tree treeOf(ReadView view) {
-        return new TreeStore(view).tree();
+    public static V2Store loadV2Store(ReadView view) {
+        return new PersistentV2Store(view).store();
     }
 
     /** The rules by which commands are applied. */
-    public Rules rules() {
-        return rules;
+    public CompatibilityMode compatibilityMode() {
+        return compatibilityMode;
     }
 
     /**
@@ -125,28 +157,30 @@ public final class StateMachine implements AutoCloseable {
      *
      * @param etcd empty for our own rules
      */
-    public void follow(Optional<EtcdPeers> etcd) {
-        boolean same = etcd.isPresent() == rules.amongEtcd();
-        rules = new Rules(etcd, same ? rules.since() : applied().index());
-        putMeta(Rules.ROW, rules.row());
+    public void setCompatibilityMode(Optional<EtcdApplySettings> etcd) {
+        boolean sameMode = etcd.isPresent() == compatibilityMode.isEtcdCompatible();
+        compatibilityMode =
+                new CompatibilityMode(
+                        etcd, sameMode ? compatibilityMode.sinceIndex() : applied().index());
+        putMeta(CompatibilityMode.META_KEY, compatibilityMode.encode());
     }
 
     /** The generation of the {@link #clusterVersion}. */
-    public Generation generation() {
-        return Generation.of(clusterVersion().orElse(""));
+    public EtcdReleaseLine etcdReleaseLine() {
+        return EtcdReleaseLine.of(clusterVersion().orElse(""));
     }
 
     /** Position of the last applied entry. */
-    public Applied applied() {
-        return published.applied();
+    public LogPosition applied() {
+        return snapshot.applied();
     }
 
     /**
-     * As {@link #apply(Command, Caller, Applied)} on behalf of nobody in particular, which suffices
-     * while auth is off.
+     * As {@link #apply(Command, Caller, LogPosition)} on behalf of nobody in particular, which
+     * suffices while auth is off.
      */
-    public Result apply(Command command, Applied at) {
-        return apply(command, Caller.NOBODY, at);
+    public Result apply(Command command, LogPosition position) {
+        return apply(command, Caller.ANONYMOUS, position);
     }
 
     /**
@@ -156,31 +190,31 @@ public final class StateMachine implements AutoCloseable {
      * @throws EtcdException when the command is refused, or the caller may not have it applied;
      *     then nothing changed but the position
      */
-    public Result apply(Command command, Caller caller, Applied at) {
+    public Result apply(Command command, Caller caller, LogPosition position) {
         try {
-            Result result = dispatch(command, caller, at);
-            publish(at);
-            watches.published();
+            Result result = dispatch(command, caller, position);
+            publish(position);
+            watches.onPublished();
             return result;
-        } catch (EtcdException refused) {
-            skip(at);
-            throw refused;
+        } catch (EtcdException rejected) {
+            skip(position);
+            throw rejected;
         }
     }
 
     /** Refuses a command that an alarm forbids, or that the caller has no right to. */
-    void admit(Command command, Caller caller) {
-        if (command instanceof Command.TreeChange && caller.equals(Caller.CHECKED)) return;
-        content.alarms().check(command);
-        if (auth().enabled()) check(caller).require(command);
+    void checkAllowed(Command command, Caller caller) {
+        if (command instanceof Command.V2Write && caller.equals(Caller.PREAUTHORIZED)) return;
+        components.alarms().check(command);
+        if (auth().enabled()) authorizer(caller).require(command);
     }
 
-    private Result dispatch(Command command, Caller caller, Applied at) {
-        Writer writer = content.writer();
-        Membership membership = content.membership();
-        Alarms alarms = content.alarms();
+    private Result dispatch(Command command, Caller caller, LogPosition position) {
+        WriteTxn writer = components.writer();
+        Membership membership = components.membership();
+        AlarmStore alarms = components.alarms();
         WriteBatch batch = writer.batch();
-        admit(command, caller);
+        checkAllowed(command, caller);
         return switch (command) {
             case Command.Put put -> writer.apply(put);
             case Command.DeleteRange delete -> writer.apply(delete);
@@ -213,34 +247,40 @@ public final class StateMachine implements AutoCloseable {
                 membership.apply(version, batch);
                 yield clusterChanged(1);
             }
-            case Command.RaiseAlarm(Alarm alarm) -> answer(alarms.raise(alarm, batch));
-            case Command.ClearAlarm(Alarm alarm) -> answer(alarms.clear(alarm, batch));
+            case Command.RaiseAlarm(Alarm alarm) -> alarmResult(alarms.raise(alarm, batch));
+            case Command.ClearAlarm(Alarm alarm) -> alarmResult(alarms.clear(alarm, batch));
             case Command.Downgrade change -> {
-                content.downgrade().apply(change, batch);
+                components.downgrade().apply(change, batch);
                 yield done();
             }
-            case Command.TreeChange(TreeCommand change) ->
-                    new Result.TreeChange(writer.revision(), tree.apply(change, batch));
-            case AuthCommand users -> applyAuth(users, at);
+            case Command.V2Write(V2Command change) ->
+                    new Result.V2Write(writer.revision(), v2Store.apply(change, batch));
+            case AuthCommand authCommand -> applyAuth(authCommand, position);
         };
     }
 
-    private Result applyAuth(AuthCommand command, Applied at) {
-        Writer writer = content.writer();
+    private Result applyAuth(AuthCommand command, LogPosition position) {
+        WriteTxn writer = components.writer();
         boolean wasEnabled = auth().enabled();
         if (command instanceof AuthCommand.Enable && !wasEnabled && hasV2Accounts()) {
-            content.auth().requireRootUser();
+            components.auth().requireRootUser();
             // Written first: no reader may see auth enabled together with the previous value.
             putMeta(
                     AUTH_ENABLED_AT,
-                    ByteBuffer.allocate(Long.BYTES).putLong(tree().index()).array());
+                    ByteBuffer.allocate(Long.BYTES).putLong(v2Store().index()).array());
         }
-        return content.auth()
-                .apply(command, writer.revision(), at.index(), rules.amongEtcd(), writer.batch());
+        return components
+                .auth()
+                .apply(
+                        command,
+                        writer.revision(),
+                        position.index(),
+                        compatibilityMode.isEtcdCompatible(),
+                        writer.batch());
     }
 
     private boolean hasV2Accounts() {
-        return tree().peek(Tree.AUTH) instanceof TreeAnswer.Found;
+        return v2Store().peek(V2Store.AUTH_ROOT) instanceof V2Result.Found;
     }
 
     /**
@@ -248,56 +288,63 @@ public final class StateMachine implements AutoCloseable {
      * 0. Accounts that were written up to that index grant nothing while auth is on. Thread-safe.
      */
     public long v2IndexAtAuthEnable() {
-        byte[] row = meta(AUTH_ENABLED_AT);
-        return row == null ? 0 : ByteBuffer.wrap(row).getLong();
+        byte[] record = meta(AUTH_ENABLED_AT);
+        return record == null ? 0 : ByteBuffer.wrap(record).getLong();
     }
 
     /**
      * @param indexes that it takes in the tree of the v2 API, where etcd keeps its members
      */
     private Result.Done clusterChanged(int indexes) {
-        WriteBatch batch = content.writer().batch();
-        if (rules.amongEtcd() && !generation().hasV2Store()) {
+        WriteBatch batch = components.writer().batch();
+        if (compatibilityMode.isEtcdCompatible() && !etcdReleaseLine().hasV2Store()) {
             // Its snapshots have no index of the tree, so members that counted would not agree.
-            tree.restartIfEmpty(batch);
+            v2Store.restartIfEmpty(batch);
         } else {
-            for (int i = 0; i < indexes; i++) tree.countClusterChange(batch);
+            for (int i = 0; i < indexes; i++) v2Store.countClusterChange(batch);
         }
         return done();
     }
 
     /** Under our own rules the proposer counts them: no setting decides what an entry does. */
     private int learnersMax() {
-        if (!rules.amongEtcd()) return Integer.MAX_VALUE;
-        return generation() == Generation.V3_5 ? 1 : rules.etcd().orElseThrow().learnersMax();
+        if (!compatibilityMode.isEtcdCompatible()) return Integer.MAX_VALUE;
+        return etcdReleaseLine() == EtcdReleaseLine.V3_5
+                ? 1
+                : compatibilityMode.etcd().orElseThrow().maxLearners();
     }
 
-    private Result.Alarms answer(List<Alarm> changed) {
-        return new Result.Alarms(content.writer().revision(), changed);
+    private Result.Alarms alarmResult(List<Alarm> changed) {
+        return new Result.Alarms(components.writer().revision(), changed);
     }
 
     private Result compact(Command.Compact command) {
-        long previous = content.writer().compactRevision();
-        Result.Compact result = content.writer().apply(command);
-        content.compaction().schedule(command.revision(), previous, content.writer().batch());
+        long previous = components.writer().compactRevision();
+        Result.Compact result = components.writer().apply(command);
+        components.compactor().schedule(command.revision(), previous, components.writer().batch());
         return result;
     }
 
     private Result.Done done() {
-        return new Result.Done(content.writer().revision());
+        return new Result.Done(components.writer().revision());
     }
 
-    private void publish(Applied at) {
-        Writer writer = content.writer();
-        published =
-                new Published(
-                        writer.index().freeze(), writer.revision(), writer.compactRevision(), at);
+    private void publish(LogPosition position) {
+        WriteTxn writer = components.writer();
+        snapshot =
+                new IndexSnapshot(
+                        writer.index().freeze(),
+                        writer.revision(),
+                        writer.compactRevision(),
+                        position);
     }
 
     /** Moves the position over an entry that changes nothing. */
-    public void skip(Applied at) {
-        Published now = published;
-        published = new Published(now.root(), now.revision(), now.compactRevision(), at);
+    public void skip(LogPosition position) {
+        IndexSnapshot current = snapshot;
+        snapshot =
+                new IndexSnapshot(
+                        current.root(), current.revision(), current.compactRevision(), position);
     }
 
     /**
@@ -307,12 +354,12 @@ public final class StateMachine implements AutoCloseable {
      * @param value belongs to the state machine from now on
      */
     public void putMeta(String name, byte[] value) {
-        content.meta().put(name, value, content.writer().batch());
+        components.meta().put(name, value, components.writer().batch());
     }
 
     /** The record last put under the name, committed or not; null for none. Not to be changed. */
     public byte[] meta(String name) {
-        return content.meta().get(name);
+        return components.meta().get(name);
     }
 
     /**
@@ -320,17 +367,17 @@ public final class StateMachine implements AutoCloseable {
      * throws NoSpace the effects stay pending and the call may be repeated.
      */
     public CompletableFuture<Void> commit(StateStore.Durability durability) {
-        Writer writer = content.writer();
-        Compaction compaction = content.compaction();
+        WriteTxn writer = components.writer();
+        Compactor compactor = components.compactor();
         WriteBatch batch = writer.batch();
-        long finished = compaction.finished();
-        CompletableFuture<Void> committed = store.commit(batch, published.applied(), durability);
+        long finished = compactor.finished();
+        CompletableFuture<Void> committed = store.commit(batch, snapshot.applied(), durability);
         writer.committed();
-        compaction.committed();
+        compactor.committed();
         if (finished > compactionCommitted) {
             compactionCommitted = finished;
             committed.whenComplete((done, thrown) -> {
-                if (thrown == null) compaction.committed(finished);
+                if (thrown == null) compactor.committed(finished);
                 else compactionCommitted = -1;
             });
         }
@@ -339,7 +386,7 @@ public final class StateMachine implements AutoCloseable {
 
     /** Payload bytes that the next commit hands over. For the apply thread. */
     public long uncommittedBytes() {
-        return content.writer().batch().bytes();
+        return components.writer().batch().bytes();
     }
 
     /**
@@ -348,64 +395,64 @@ public final class StateMachine implements AutoCloseable {
      * @throws EtcdException for a compacted or future revision
      */
     public RangeResult range(RangeQuery query) {
-        return range(query, STAYS);
+        return range(query, NEVER_CANCELED);
     }
 
     /**
      * As {@link #range(RangeQuery)}, for a caller that may go away meanwhile (KV-24).
      *
-     * @param abandoned whether nobody waits for the answer any more; asked before each row, from
-     *     the calling thread
+     * @param canceled whether nobody waits for the answer any more; asked before each row, from the
+     *     calling thread
      * @throws EtcdException CANCELED once it is abandoned
      */
-    public RangeResult range(RangeQuery query, BooleanSupplier abandoned) {
-        return read((state, rows) -> new Reading(state, rows).range(query), abandoned);
+    public RangeResult range(RangeQuery query, BooleanSupplier canceled) {
+        return read((index, records) -> new ReadTxn(index, records).range(query), canceled);
     }
 
     /**
      * Answers a question from the index at the applied state.
      *
-     * @param question is asked anew when a compaction or a snapshot overtakes it
+     * @param query is asked anew when a compaction or a snapshot overtakes it
      */
-    public <T> T scan(Function<KeyScan, T> question) {
-        return read((state, rows) -> question.apply(new KeyScan(state, rows)));
+    public <T> T scan(Function<KeyScan, T> query) {
+        return read((index, records) -> query.apply(new KeyScan(index, records)));
     }
 
     /** One piece of a range that is read piece by piece: its count is that of the piece. */
     RangeResult page(RangeQuery query) {
-        return read((state, rows) -> new Reading(state, rows).page(query), STAYS);
+        return read((index, records) -> new ReadTxn(index, records).page(query), NEVER_CANCELED);
     }
 
     /**
-     * Answers a transaction of ranges only, see {@link RequestChecks#isReadOnly}, at the applied
+     * Answers a transaction of ranges only, see {@link RequestValidator#isReadOnly}, at the applied
      * state (TX-18, TX-22).
      *
      * @throws EtcdException for a compacted or future revision
      */
     public Result.Txn txn(Command.Txn readOnly) {
-        if (!RequestChecks.isReadOnly(readOnly)) {
+        if (!RequestValidator.isReadOnly(readOnly)) {
             throw new IllegalArgumentException("a transaction with writes must be proposed");
         }
-        return read((state, rows) -> {
-            Reading reading = new Reading(state, rows);
-            TxnPlan plan = TxnPlan.choose(reading, readOnly);
-            plan.check(reading, content.leases()::exists);
-            return plan.read(reading);
+        return read((index, records) -> {
+            ReadTxn readTxn = new ReadTxn(index, records);
+            TxnPlan plan = TxnPlan.choose(readTxn, readOnly);
+            plan.check(readTxn, components.leases()::exists);
+            return plan.read(readTxn);
         });
     }
 
     /** Refuses what {@link #txn} would, without reading the ranges. */
     void checkRevisions(Command.Txn readOnly) {
-        read((state, rows) -> {
-            Reading reading = new Reading(state, rows);
-            TxnPlan.choose(reading, readOnly).check(reading, content.leases()::exists);
+        read((index, records) -> {
+            ReadTxn readTxn = new ReadTxn(index, records);
+            TxnPlan.choose(readTxn, readOnly).check(readTxn, components.leases()::exists);
             return null;
         });
     }
 
     /**
      * Starts a read in chunks at the applied state (KV-25). The query must have passed {@link
-     * RequestChecks#checkStream}.
+     * RequestValidator#checkStream}.
      *
      * @param targetBytes about how large a chunk may get, 1 or more; {@code --max-request-bytes}
      */
@@ -421,18 +468,18 @@ public final class StateMachine implements AutoCloseable {
      * @throws EtcdException for a compacted or future revision
      */
     public KvHash hashKv(long revision) {
-        Optional<KvHash> known = content.compaction().hashes().at(revision);
-        if (known.isPresent()) return known.get().at(revision());
-        return read((state, rows) -> {
-            if (revision < 0) return KvHasher.ofNothing(revision, state);
-            long at = new Reading(state, rows).readRevision(revision);
-            return new KvHasher(state, rows, at).hash();
+        Optional<KvHash> cached = components.compactor().hashes().find(revision);
+        if (cached.isPresent()) return cached.get().withRevision(revision());
+        return read((index, records) -> {
+            if (revision < 0) return KvHasher.emptyHash(revision, index);
+            long hashRevision = new ReadTxn(index, records).readRevision(revision);
+            return new KvHasher(index, records, hashRevision).hash();
         });
     }
 
     /** The hashes known from the last compactions since the start, oldest first (SE-67). */
     public List<KvHash> compactionHashes() {
-        return content.compaction().hashes().list();
+        return components.compactor().hashes().list();
     }
 
     /**
@@ -445,93 +492,97 @@ public final class StateMachine implements AutoCloseable {
         }
     }
 
-    private <T> T read(Read<T> read) {
-        return read(read, STAYS);
+    private <T> T read(ReadFunction<T> function) {
+        return read(function, NEVER_CANCELED);
     }
 
-    private <T> T read(Read<T> read, BooleanSupplier abandoned) {
+    private <T> T read(ReadFunction<T> function, BooleanSupplier canceled) {
         while (true) {
             try {
-                return replacement.read(() -> readOnce(read, abandoned));
-            } catch (Rows.Overtaken e) {
+                return seqLock.read(() -> readOnce(function, canceled));
+            } catch (RecordReader.CompactedDuringReadException e) {
                 // A compaction came in between. Happens once for each compaction at most.
             }
         }
     }
 
-    private <T> T readOnce(Read<T> read, BooleanSupplier abandoned) {
+    private <T> T readOnce(ReadFunction<T> function, BooleanSupplier canceled) {
         // The newest compact revision is asked for again after what the read relies on.
-        try (Rows rows = new Rows(store, () -> published.compactRevision(), abandoned)) {
-            return read.from(published, rows);
+        try (RecordReader records =
+                new RecordReader(store, () -> snapshot.compactRevision(), canceled)) {
+            return function.apply(snapshot, records);
         }
     }
 
     /** Current revision, 1 for an empty store (SE-01). */
     public long revision() {
-        return published.revision();
+        return snapshot.revision();
     }
 
     /** Keys that are not deleted at the current revision. */
-    public long keys() {
-        return published.root().live;
+    public long keyCount() {
+        return snapshot.root().liveKeys;
     }
 
     /** Last compacted revision, -1 before the first compaction. */
     public long compactRevision() {
-        return published.compactRevision();
+        return snapshot.compactRevision();
     }
 
     /** Whether {@link #compactStep} has something to do. For the apply thread. */
-    public boolean compactionPending() {
-        return content.compaction().pending();
+    public boolean isCompactionPending() {
+        return components.compactor().isRunning();
     }
 
     /**
      * Whether the next compaction was asked for before the running one is through: history comes in
      * faster than it goes. For the apply thread.
      */
-    public boolean compactionBehind() {
-        return content.compaction().behind();
+    public boolean isCompactionBehind() {
+        return components.compactor().isBehind();
     }
 
     /**
      * Hashes and removes rows of the running compaction; they leave the store with the next commit.
-     * Takes time in proportion to {@code maxRows}, whatever the number of keys.
+     * Takes time in proportion to {@code maxRecords}, whatever the number of keys.
      *
-     * @param maxRows most rows to look at, 1 or more
+     * @param maxRecords most rows to look at, 1 or more
      * @return the report when this was the last step
      */
-    public Optional<CompactionReport> compactStep(int maxRows) {
-        if (maxRows < 1) throw new IllegalArgumentException("maxRows is " + maxRows + ", below 1");
+    public Optional<CompactionReport> compactStep(int maxRecords) {
+        if (maxRecords < 1) {
+            throw new IllegalArgumentException("maxRows is " + maxRecords + ", below 1");
+        }
         Optional<CompactionReport> report =
-                content.compaction()
+                components
+                        .compactor()
                         .step(
-                                maxRows,
+                                maxRecords,
                                 store,
-                                content.writer().revision(),
-                                content.writer().batch());
-        publish(published.applied());
+                                components.writer().revision(),
+                                components.writer().batch());
+        publish(snapshot.applied());
         return report;
     }
 
     /**
      * Completes when the rows of the compaction to this revision are removed and the commit with
      * the last of them is complete: durable if that was forced (KV-41). It fails with {@link
-     * io.quorate.spi.storage.StorageException.Closed} when the state machine closes first. For a
-     * revision that no applied compaction reached it waits for one that does.
+     * io.quorate.spi.storage.StorageException.ClosedException} when the state machine closes first.
+     * For a revision that no applied compaction reached it waits for one that does.
      */
-    public CompletableFuture<Void> compacted(long revision) {
-        return content.compaction().done(revision);
+    public CompletableFuture<Void> whenCompacted(long revision) {
+        return components.compactor().whenCompacted(revision);
     }
 
     /** A lease as the log has it, applied or not yet committed; empty when there is none. */
     public Optional<Lease> lease(long id) {
-        return content.leases().get(id);
+        return components.leases().get(id);
     }
 
     /** All leases, in no order. */
     public List<Lease> leases() {
-        return content.leases().all();
+        return components.leases().all();
     }
 
     /**
@@ -539,12 +590,12 @@ public final class StateMachine implements AutoCloseable {
      * to be changed.
      */
     public List<byte[]> leaseKeys(long id) {
-        return content.leases().keys(id);
+        return components.leases().keys(id);
     }
 
     /** The keys of the v2 API, to read from and to wait at; any thread. */
-    public Tree tree() {
-        return tree.tree();
+    public V2Store v2Store() {
+        return v2Store.store();
     }
 
     /** The watches of all changes; any thread. */
@@ -554,7 +605,7 @@ public final class StateMachine implements AutoCloseable {
 
     /** The members, by id (unsigned). */
     public List<Member> members() {
-        return content.membership().members();
+        return components.membership().members();
     }
 
     /**
@@ -563,22 +614,22 @@ public final class StateMachine implements AutoCloseable {
      * only.
      */
     public List<Member> membersAfter(List<Command> changes) {
-        return content.membership().membersAfter(changes, learnersMax());
+        return components.membership().membersAfter(changes, learnersMax());
     }
 
     /** Whether there was a member of this id that was removed (RC-10). */
     public boolean isRemovedMember(long id) {
-        return content.membership().isRemoved(id);
+        return components.membership().isRemoved(id);
     }
 
     /** The version that all members speak, such as {@code 3.7.0}; empty before it was agreed on. */
     public Optional<String> clusterVersion() {
-        return content.membership().clusterVersion();
+        return components.membership().clusterVersion();
     }
 
     /** The users and roles as the last command left them. */
     public AuthState auth() {
-        return content.auth().state();
+        return components.auth().state();
     }
 
     /**
@@ -587,22 +638,22 @@ public final class StateMachine implements AutoCloseable {
      * @throws EtcdException when the caller may not
      */
     public void requirePermission(Caller caller, Command.Txn readOnly) {
-        check(caller).require(readOnly);
+        authorizer(caller).require(readOnly);
     }
 
-    private AuthCheck check(Caller caller) {
-        Content now = content;
-        return new AuthCheck(now.auth().state(), caller, now.leases()::keys);
+    private CommandAuthorizer authorizer(Caller caller) {
+        StateComponents current = components;
+        return new CommandAuthorizer(current.auth().state(), caller, current.leases()::keys);
     }
 
     /** The alarms that are raised, by type, then by member. */
     public List<Alarm> alarms() {
-        return content.alarms().list();
+        return components.alarms().list();
     }
 
     /** The downgrade that runs, if any. */
     public DowngradeInfo downgrade() {
-        return content.downgrade().info();
+        return components.downgrade().info();
     }
 
     /**
@@ -634,10 +685,10 @@ public final class StateMachine implements AutoCloseable {
 
     /**
      * Starts to take in a whole state of another member; see {@link StateStore#beginInstall}. Any
-     * thread, while none is open. It ends with {@link #replace}, or when it is closed.
+     * thread, while none is open. It ends with {@link #installSnapshot}, or when it is closed.
      */
-    public Install beginInstall(Applied at) {
-        return store.beginInstall(at);
+    public SnapshotInstaller beginInstall(LogPosition position) {
+        return store.beginInstall(position);
     }
 
     /**
@@ -645,21 +696,25 @@ public final class StateMachine implements AutoCloseable {
      * applied and not committed is lost. Reads wait meanwhile, about a second for each million
      * rows; watches then go on behind what they have seen. For the apply thread.
      */
-    public void replace(Install install) {
-        watches.replace(() -> {
-            install.commit();
+    public void installSnapshot(SnapshotInstaller installer) {
+        watches.replaceState(() -> {
+            installer.commit();
             reload();
         });
         // Etcd's snapshot lacks the rules, and a start without them would replay by our own.
-        if (rules.amongEtcd()) IoThread.await(commit(StateStore.Durability.FORCE));
+        if (compatibilityMode.isEtcdCompatible()) {
+            IoThread.await(commit(StateStore.Durability.SYNC));
+        }
     }
 
     private void reload() {
-        content.compaction().close();
+        components.compactor().close();
         try (ReadView view = store.view()) {
-            content = Content.of(view, store, options, history);
-            tree.replace(view);
-            if (!Rules.of(content.meta()).equals(rules)) putMeta(Rules.ROW, rules.row());
+            components = StateComponents.load(view, store, options, history);
+            v2Store.replace(view);
+            if (!CompatibilityMode.load(components.meta()).equals(compatibilityMode)) {
+                putMeta(CompatibilityMode.META_KEY, compatibilityMode.encode());
+            }
             compactionCommitted = -1;
             publish(view.applied());
         }
@@ -668,12 +723,12 @@ public final class StateMachine implements AutoCloseable {
     /** Forgets what was not committed, and ends all watches. The store stays open. */
     @Override
     public void close() {
-        content.compaction().close();
+        components.compactor().close();
         watches.close();
-        tree.tree().close();
+        v2Store.store().close();
     }
 
-    private interface Read<T> {
-        T from(Published state, Rows rows);
+    private interface ReadFunction<T> {
+        T apply(IndexSnapshot index, RecordReader records);
     }
 }

@@ -1,5 +1,7 @@
 package io.quorate.engine.state;
 
+import io.quorate.engine.state.compat.CompatibilityMode;
+import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.ReadView;
@@ -16,13 +18,13 @@ import java.util.zip.CRC32C;
  * on.
  */
 final class StoreHasher {
-    private static final Set<String> OWN_MARKS =
+    private static final Set<String> MEMBER_LOCAL_KEYS =
             Set.of(
                     "consistent_index",
                     "term",
                     "storageVersion",
                     "confState",
-                    Rules.ROW,
+                    CompatibilityMode.META_KEY,
                     StateMachine.AUTH_ENABLED_AT);
     private static final List<Keyspace> BY_NAME =
             Keyspaces.ALL.stream().sorted(Comparator.comparing(Keyspace::name)).toList();
@@ -35,7 +37,7 @@ final class StoreHasher {
             crc.update(keyspace.name().getBytes(StandardCharsets.UTF_8));
             try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
                 while (cursor.next()) {
-                    if (isOwnMark(keyspace, cursor.key())) continue;
+                    if (isMemberLocal(keyspace, cursor.key())) continue;
                     crc.update(cursor.key());
                     crc.update(cursor.value());
                 }
@@ -44,8 +46,8 @@ final class StoreHasher {
         return (int) crc.getValue();
     }
 
-    private static boolean isOwnMark(Keyspace keyspace, byte[] key) {
+    private static boolean isMemberLocal(Keyspace keyspace, byte[] key) {
         return keyspace.equals(Keyspaces.META)
-                && OWN_MARKS.contains(new String(key, StandardCharsets.UTF_8));
+                && MEMBER_LOCAL_KEYS.contains(new String(key, StandardCharsets.UTF_8));
     }
 }

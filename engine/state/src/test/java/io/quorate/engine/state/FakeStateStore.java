@@ -1,10 +1,10 @@
 package io.quorate.engine.state;
 
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.Cursor;
-import io.quorate.spi.storage.Install;
 import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
@@ -22,13 +22,13 @@ import java.util.concurrent.atomic.AtomicInteger;
  * A store in the heap. A view freezes the maps as they are; the next commit then copies what it
  * changes. Can refuse a commit, and can go back to its last forced state as after a power loss.
  */
-final class FakeStateStore implements StateStore {
+public final class FakeStateStore implements StateStore {
     private Map<Keyspace, NavigableMap<byte[], byte[]>> live = new HashMap<>();
     private Map<Keyspace, NavigableMap<byte[], byte[]>> durable = Map.of();
-    private Applied applied = Applied.NONE;
-    private Applied durableApplied = Applied.NONE;
+    private LogPosition applied = LogPosition.NONE;
+    private LogPosition durableApplied = LogPosition.NONE;
     private boolean full;
-    private boolean forcesFail;
+    private boolean syncsFail;
     private final AtomicInteger openViews = new AtomicInteger();
 
     /** The store after a crash: what was forced, and nothing else. */
@@ -41,51 +41,53 @@ final class FakeStateStore implements StateStore {
         return after;
     }
 
-    synchronized void refuseCommits(boolean refuse) {
-        full = refuse;
+    public synchronized void failCommits(boolean fail) {
+        full = fail;
     }
 
     /** Forces take their commits and then find no space. */
-    synchronized void refuseForces(boolean refuse) {
-        forcesFail = refuse;
+    public synchronized void failSyncs(boolean fail) {
+        syncsFail = fail;
     }
 
-    int openViews() {
+    public int openViews() {
         return openViews.get();
     }
 
     /** Rows of a keyspace. */
-    synchronized int rows(Keyspace keyspace) {
+    public synchronized int recordCount(Keyspace keyspace) {
         return live.getOrDefault(keyspace, new TreeMap<>()).size();
     }
 
     @Override
-    public synchronized Applied applied() {
+    public synchronized LogPosition applied() {
         return applied;
     }
 
     @Override
-    public synchronized Applied durableApplied() {
+    public synchronized LogPosition durableApplied() {
         return durableApplied;
     }
 
     @Override
     public synchronized CompletableFuture<Void> commit(
-            WriteBatch batch, Applied at, Durability durability) {
-        if (full) throw new StorageException.NoSpace("the fake is full", null);
-        if (at.index() < applied.index()) throw new IllegalArgumentException("index decreases");
-        Map<Keyspace, NavigableMap<byte[], byte[]>> next = new HashMap<>(live);
-        Map<Keyspace, NavigableMap<byte[], byte[]>> own = new HashMap<>();
-        for (WriteBatch.Op op : batch.ops()) apply(op, next, own);
-        live = next;
-        applied = at;
-        if (durability == Durability.FORCE && forcesFail) {
-            return CompletableFuture.failedFuture(
-                    new StorageException.NoSpace("the fake is full", null));
+            WriteBatch batch, LogPosition position, Durability durability) {
+        if (full) throw new StorageException.NoSpaceException("the fake is full", null);
+        if (position.index() < applied.index()) {
+            throw new IllegalArgumentException("index decreases");
         }
-        if (durability == Durability.FORCE) {
+        Map<Keyspace, NavigableMap<byte[], byte[]>> next = new HashMap<>(live);
+        Map<Keyspace, NavigableMap<byte[], byte[]>> copied = new HashMap<>();
+        for (WriteBatch.Op op : batch.ops()) apply(op, next, copied);
+        live = next;
+        applied = position;
+        if (durability == Durability.SYNC && syncsFail) {
+            return CompletableFuture.failedFuture(
+                    new StorageException.NoSpaceException("the fake is full", null));
+        }
+        if (durability == Durability.SYNC) {
             durable = live;
-            durableApplied = at;
+            durableApplied = position;
         }
         return CompletableFuture.completedFuture(null);
     }
@@ -93,20 +95,21 @@ final class FakeStateStore implements StateStore {
     private static void apply(
             WriteBatch.Op op,
             Map<Keyspace, NavigableMap<byte[], byte[]>> next,
-            Map<Keyspace, NavigableMap<byte[], byte[]>> own) {
+            Map<Keyspace, NavigableMap<byte[], byte[]>> copied) {
         switch (op) {
             case WriteBatch.Put(var keyspace, var key, var value) ->
-                    own(keyspace, next, own).put(key, value);
-            case WriteBatch.Delete(var keyspace, var key) -> own(keyspace, next, own).remove(key);
-            case WriteBatch.Clear(var keyspace) -> own(keyspace, next, own).clear();
+                    mutableMap(keyspace, next, copied).put(key, value);
+            case WriteBatch.Delete(var keyspace, var key) ->
+                    mutableMap(keyspace, next, copied).remove(key);
+            case WriteBatch.Clear(var keyspace) -> mutableMap(keyspace, next, copied).clear();
         }
     }
 
-    private static NavigableMap<byte[], byte[]> own(
+    private static NavigableMap<byte[], byte[]> mutableMap(
             Keyspace keyspace,
             Map<Keyspace, NavigableMap<byte[], byte[]>> next,
-            Map<Keyspace, NavigableMap<byte[], byte[]>> own) {
-        return own.computeIfAbsent(
+            Map<Keyspace, NavigableMap<byte[], byte[]>> copied) {
+        return copied.computeIfAbsent(
                 keyspace,
                 k -> {
                     NavigableMap<byte[], byte[]> copy = new TreeMap<>(Arrays::compareUnsigned);
@@ -123,7 +126,7 @@ final class FakeStateStore implements StateStore {
     }
 
     @Override
-    public Install beginInstall(Applied at) {
+    public SnapshotInstaller beginInstall(LogPosition position) {
         throw new UnsupportedOperationException();
     }
 
@@ -148,16 +151,16 @@ final class FakeStateStore implements StateStore {
 
     private final class View implements ReadView {
         private final Map<Keyspace, NavigableMap<byte[], byte[]>> maps;
-        private final Applied applied;
+        private final LogPosition applied;
         private boolean closed;
 
-        View(Map<Keyspace, NavigableMap<byte[], byte[]>> maps, Applied applied) {
+        View(Map<Keyspace, NavigableMap<byte[], byte[]>> maps, LogPosition applied) {
             this.maps = maps;
             this.applied = applied;
         }
 
         @Override
-        public Applied applied() {
+        public LogPosition applied() {
             return applied;
         }
 
@@ -175,7 +178,7 @@ final class FakeStateStore implements StateStore {
         }
 
         private NavigableMap<byte[], byte[]> map(Keyspace keyspace) {
-            if (closed) throw new StorageException.Closed("the view");
+            if (closed) throw new StorageException.ClosedException("the view");
             NavigableMap<byte[], byte[]> map = maps.get(keyspace);
             return map == null ? new TreeMap<>(Arrays::compareUnsigned) : map;
         }
@@ -189,7 +192,7 @@ final class FakeStateStore implements StateStore {
 
     private static final class MapCursor implements Cursor {
         private final Iterator<Map.Entry<byte[], byte[]>> entries;
-        private Map.Entry<byte[], byte[]> at;
+        private Map.Entry<byte[], byte[]> current;
 
         MapCursor(Iterator<Map.Entry<byte[], byte[]>> entries) {
             this.entries = entries;
@@ -198,18 +201,18 @@ final class FakeStateStore implements StateStore {
         @Override
         public boolean next() {
             if (!entries.hasNext()) return false;
-            at = entries.next();
+            current = entries.next();
             return true;
         }
 
         @Override
         public byte[] key() {
-            return at.getKey();
+            return current.getKey();
         }
 
         @Override
         public byte[] value() {
-            return at.getValue();
+            return current.getValue();
         }
 
         @Override

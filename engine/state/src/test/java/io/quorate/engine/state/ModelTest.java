@@ -2,8 +2,13 @@ package io.quorate.engine.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.spi.storage.Applied;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.lease.Lease;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
@@ -26,10 +31,10 @@ import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 
 /**
- * Random commands and reads against {@link Oracle}, which keeps all versions of each key in a list
- * and knows no cleverness. Every answer is compared. Commits, crashes and compaction steps come at
- * random points. A failure prints its seed; {@code -Dquorate.state.seed=N} replays it, {@code
- * -Dquorate.state.steps=N} makes it longer.
+ * Random commands and reads against {@link ReferenceModel}, which keeps all versions of each key in
+ * a list and knows no cleverness. Every answer is compared. Commits, crashes and compaction steps
+ * come at random points. A failure prints its seed; {@code -Dquorate.state.seed=N} replays it,
+ * {@code -Dquorate.state.steps=N} makes it longer.
  */
 class ModelTest {
     private static final int STEPS = Integer.getInteger("quorate.state.steps", 2000);
@@ -39,13 +44,13 @@ class ModelTest {
 
     @TempDir Path directory;
 
-    private Backend backend;
-    private Path home;
+    private TestBackend backend;
+    private Path runDirectory;
     private Random random;
     private RandomRequests requests;
     private StateStore store;
     private StateMachine state;
-    private Oracle oracle;
+    private ReferenceModel model;
 
     /** All commands, that of index 1 first: what the store lost in a crash is applied again. */
     private final List<Command> log = new ArrayList<>();
@@ -64,97 +69,99 @@ class ModelTest {
     @Tag("T8")
     @Tag("SE-78")
     @Tag("SE-79")
-    void everyAnswerIsThatOfTheNaiveModel(Backend on) {
-        backend = on;
-        Long fixed = Long.getLong("quorate.state.seed");
-        for (int run = 0; run < (fixed == null ? RUNS : 1); run++) {
-            long seed = fixed == null ? new Random().nextLong() : fixed;
-            home = directory.resolve("" + run);
+    void allResultsMatchReferenceModel(TestBackend testBackend) {
+        backend = testBackend;
+        Long replaySeed = Long.getLong("quorate.state.seed");
+        for (int run = 0; run < (replaySeed == null ? RUNS : 1); run++) {
+            long seed = replaySeed == null ? new Random().nextLong() : replaySeed;
+            runDirectory = directory.resolve("" + run);
             try {
-                Files.createDirectory(home);
-                play(seed);
+                Files.createDirectory(runDirectory);
+                runScenario(seed);
             } catch (IOException | RuntimeException | AssertionError e) {
                 throw new AssertionError("replay with -Dquorate.state.seed=" + seed, e);
             }
         }
     }
 
-    private void play(long seed) {
+    private void runScenario(long seed) {
         random = new Random(seed);
-        oracle = new Oracle();
+        model = new ReferenceModel();
         requests = new RandomRequests(random);
         log.clear();
-        store = backend.open(home, background);
+        store = backend.open(runDirectory, background);
         open();
         for (int step = 0; step < STEPS; step++) step();
-        commit(Durability.FORCE);
-        while (state.compactionPending()) {
+        commit(Durability.SYNC);
+        while (state.isCompactionPending()) {
             state.compactStep(1 + random.nextInt(10));
             commit(Durability.LAZY);
         }
-        commit(Durability.FORCE);
-        assertEquals(oracle.rowsLeft(), rows(), "rows after the compaction");
+        commit(Durability.SYNC);
+        assertEquals(model.recordCount(), recordCount(), "rows after the compaction");
         if (store instanceof FakeStateStore fake) assertEquals(0, fake.openViews());
         state.close();
         store.close();
     }
 
-    private int rows() {
-        int rows = 0;
+    private int recordCount() {
+        int count = 0;
         try (ReadView view = store.view();
                 Cursor cursor = view.cursor(Keyspaces.KEY, null, null, false)) {
-            while (cursor.next()) rows++;
+            while (cursor.next()) count++;
         }
-        return rows;
+        return count;
     }
 
     private void step() {
-        int dice = random.nextInt(100);
-        if (dice < 50) command(requests.command(oracle));
-        else if (dice < 85) read();
-        else if (dice < 90) state.compactStep(1 + random.nextInt(10));
-        else if (dice < 95) commit(Durability.FORCE);
-        else if (dice < 98) commit(Durability.LAZY);
-        else if (dice < 99) crash();
-        else hash();
+        int roll = random.nextInt(100);
+        if (roll < 50) applyAndCompare(requests.command(model));
+        else if (roll < 85) readAndCompare();
+        else if (roll < 90) state.compactStep(1 + random.nextInt(10));
+        else if (roll < 95) commit(Durability.SYNC);
+        else if (roll < 98) commit(Durability.LAZY);
+        else if (roll < 99) crash();
+        else hashAndCompare();
     }
 
-    private void command(Command command) {
+    private void applyAndCompare(Command command) {
         log.add(command);
-        Applied at = new Applied(log.size(), 1);
-        Object expected = outcome(() -> oracle.apply(command));
-        Object actual = outcome(() -> state.apply(command, at));
-        check(expected, actual, () -> Answers.text(command));
-        assertEquals(at, state.applied());
-        assertEquals(oracle.revision(), state.revision());
-        assertEquals(oracle.compactRevision(), state.compactRevision());
+        LogPosition position = new LogPosition(log.size(), 1);
+        Object expected = outcome(() -> model.apply(command));
+        Object actual = outcome(() -> state.apply(command, position));
+        assertSameOutcome(expected, actual, () -> DeepToString.of(command));
+        assertEquals(position, state.applied());
+        assertEquals(model.revision(), state.revision());
+        assertEquals(model.compactRevision(), state.compactRevision());
         checkLeases();
     }
 
     private void checkLeases() {
-        var found = new ArrayList<>(state.leases());
-        found.sort(Comparator.comparingLong(Lease::id));
-        assertEquals(oracle.leases(), found);
-        for (Lease lease : found) {
-            check(oracle.keys(lease.id()), state.leaseKeys(lease.id()), () -> "keys of " + lease);
+        var leases = new ArrayList<>(state.leases());
+        leases.sort(Comparator.comparingLong(Lease::id));
+        assertEquals(model.leases(), leases);
+        for (Lease lease : leases) {
+            assertSameOutcome(
+                    model.keys(lease.id()), state.leaseKeys(lease.id()), () -> "keys of " + lease);
         }
     }
 
-    private void read() {
-        RangeQuery query = requests.query(oracle);
-        check(
-                outcome(() -> oracle.range(query)),
+    private void readAndCompare() {
+        RangeQuery query = requests.query(model);
+        assertSameOutcome(
+                outcome(() -> model.range(query)),
                 outcome(() -> state.range(query)),
-                () -> Answers.text(query));
+                () -> DeepToString.of(query));
     }
 
-    private void hash() {
-        long revision = requests.revision(oracle);
-        boolean remembered =
+    private void hashAndCompare() {
+        long revision = requests.revision(model);
+        boolean cached =
                 state.compactionHashes().stream().anyMatch(h -> h.hashRevision() == revision);
         Object expected =
-                outcome(() -> remembered ? oracle.compactionHash(revision) : oracle.hash(revision));
-        check(expected, outcome(() -> state.hashKv(revision)), () -> "hash at " + revision);
+                outcome(() -> cached ? model.compactionHash(revision) : model.hash(revision));
+        assertSameOutcome(
+                expected, outcome(() -> state.hashKv(revision)), () -> "hash at " + revision);
     }
 
     private void commit(Durability durability) {
@@ -165,13 +172,13 @@ class ModelTest {
     /** Loses what was not committed, and more on some backends, and applies the log again. */
     private void crash() {
         state.close();
-        store = backend.crash(store, home, background);
+        store = backend.crash(store, runDirectory, background);
         open();
         for (long index = store.applied().index() + 1; index <= log.size(); index++) {
-            Applied at = new Applied(index, 1);
-            outcome(() -> state.apply(log.get((int) at.index() - 1), at));
+            LogPosition position = new LogPosition(index, 1);
+            outcome(() -> state.apply(log.get((int) position.index() - 1), position));
         }
-        assertEquals(oracle.revision(), state.revision(), "revision after a crash");
+        assertEquals(model.revision(), state.revision(), "revision after a crash");
         checkLeases();
     }
 
@@ -182,19 +189,20 @@ class ModelTest {
                         store, new StateOptions(random.nextInt(2000), random.nextInt(2000)));
     }
 
-    private interface Call {
-        Object answer();
+    private interface Operation {
+        Object run();
     }
 
-    private static Object outcome(Call call) {
+    private static Object outcome(Operation operation) {
         try {
-            return call.answer();
+            return operation.run();
         } catch (EtcdException e) {
             return e.error();
         }
     }
 
-    private static void check(Object expected, Object actual, Supplier<String> what) {
-        assertEquals(Answers.text(expected), Answers.text(actual), what);
+    private static void assertSameOutcome(
+            Object expected, Object actual, Supplier<String> description) {
+        assertEquals(DeepToString.of(expected), DeepToString.of(actual), description);
     }
 }

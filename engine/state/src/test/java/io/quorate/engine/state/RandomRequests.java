@@ -1,5 +1,11 @@
 package io.quorate.engine.state;
 
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.RequestValidator;
+import io.quorate.engine.state.lease.Lease;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.RangeQuery;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -13,13 +19,13 @@ final class RandomRequests {
     }
 
     /** A command that passes the checks done before proposing. */
-    Command command(Oracle oracle) {
-        int dice = random.nextInt(100);
-        if (dice < 44) return checkedPut();
-        if (dice < 54) return delete();
-        if (dice < 86) return checkedTxn(oracle);
-        if (dice < 96) return leaseCommand();
-        return new Command.Compact(compactRevision(oracle), false);
+    Command command(ReferenceModel model) {
+        int roll = random.nextInt(100);
+        if (roll < 44) return checkedPut();
+        if (roll < 54) return delete();
+        if (roll < 86) return checkedTxn(model);
+        if (roll < 96) return leaseCommand();
+        return new Command.Compact(compactRevision(model), false);
     }
 
     private Command leaseCommand() {
@@ -41,19 +47,21 @@ final class RandomRequests {
     }
 
     private long ttl() {
-        return random.nextInt(10) == 0 ? Lease.TTL_MAX + 1 : random.nextLong(Lease.TTL_MAX + 1);
+        return random.nextInt(10) == 0
+                ? Lease.MAX_TTL_SECONDS + 1
+                : random.nextLong(Lease.MAX_TTL_SECONDS + 1);
     }
 
-    private long compactRevision(Oracle oracle) {
-        if (random.nextInt(4) == 0) return revision(oracle);
-        return oracle.revision() - random.nextInt(20);
+    private long compactRevision(ReferenceModel model) {
+        if (random.nextInt(4) == 0) return revision(model);
+        return model.revision() - random.nextInt(20);
     }
 
     private Command.Put checkedPut() {
         while (true) {
             Command.Put put = put();
             try {
-                RequestChecks.check(put);
+                RequestValidator.check(put);
                 return put;
             } catch (EtcdException e) {
                 // Another one, then.
@@ -61,11 +69,11 @@ final class RandomRequests {
         }
     }
 
-    private Command.Txn checkedTxn(Oracle oracle) {
+    private Command.Txn checkedTxn(ReferenceModel model) {
         while (true) {
-            Command.Txn txn = txn(oracle, 2);
+            Command.Txn txn = txn(model, 2);
             try {
-                RequestChecks.check(txn, RequestChecks.MAX_TXN_OPS);
+                RequestValidator.check(txn, RequestValidator.MAX_TXN_OPS);
                 return txn;
             } catch (EtcdException e) {
                 // Another one, then.
@@ -73,12 +81,12 @@ final class RandomRequests {
         }
     }
 
-    RangeQuery query(Oracle oracle) {
+    RangeQuery query(ReferenceModel model) {
         return new RangeQuery(
                 key(),
                 end(),
                 random.nextInt(3) == 0 ? random.nextInt(12) - 1 : 0,
-                random.nextBoolean() ? revision(oracle) : 0,
+                random.nextBoolean() ? revision(model) : 0,
                 random.nextBoolean()
                         ? RangeQuery.Order.NONE
                         : RangeQuery.Order.of(random.nextInt(3)),
@@ -87,31 +95,31 @@ final class RandomRequests {
                         : RangeQuery.SortTarget.of(random.nextInt(5)),
                 random.nextInt(5) == 0,
                 random.nextInt(8) == 0,
-                bound(oracle),
-                bound(oracle),
-                bound(oracle),
-                bound(oracle));
+                revisionFilter(model),
+                revisionFilter(model),
+                revisionFilter(model),
+                revisionFilter(model));
     }
 
     /** Mostly readable, sometimes compacted, in the future, or below zero. */
-    long revision(Oracle oracle) {
-        int dice = random.nextInt(20);
-        if (dice == 0) return oracle.revision() + 1;
-        if (dice == 1) return -1;
-        if (dice == 2) return oracle.compactRevision() - 1;
-        if (dice == 3) return oracle.compactRevision();
-        long oldest = Math.max(1, oracle.compactRevision());
-        return oldest + random.nextLong(oracle.revision() - oldest + 1);
+    long revision(ReferenceModel model) {
+        int roll = random.nextInt(20);
+        if (roll == 0) return model.revision() + 1;
+        if (roll == 1) return -1;
+        if (roll == 2) return model.compactRevision() - 1;
+        if (roll == 3) return model.compactRevision();
+        long oldest = Math.max(1, model.compactRevision());
+        return oldest + random.nextLong(model.revision() - oldest + 1);
     }
 
-    private long bound(Oracle oracle) {
-        return random.nextInt(10) == 0 ? random.nextLong(oracle.revision() + 2) : 0;
+    private long revisionFilter(ReferenceModel model) {
+        return random.nextInt(10) == 0 ? random.nextLong(model.revision() + 2) : 0;
     }
 
     private byte[] key() {
         byte[] key = new byte[1 + random.nextInt(2)];
-        byte[] letters = {0, 1, 'a', 'b', 'c', 'd', 'e', 'f', (byte) 0x80, (byte) 0xff};
-        for (int i = 0; i < key.length; i++) key[i] = letters[random.nextInt(letters.length)];
+        byte[] alphabet = {0, 1, 'a', 'b', 'c', 'd', 'e', 'f', (byte) 0x80, (byte) 0xff};
+        for (int i = 0; i < key.length; i++) key[i] = alphabet[random.nextInt(alphabet.length)];
         return key;
     }
 
@@ -141,32 +149,32 @@ final class RandomRequests {
         return new Command.DeleteRange(key(), end, random.nextInt(3) == 0);
     }
 
-    private Command.Txn txn(Oracle oracle, int depth) {
+    private Command.Txn txn(ReferenceModel model, int depth) {
         List<Command.Compare> compares = new ArrayList<>();
-        for (int i = random.nextInt(3); i > 0; i--) compares.add(compare(oracle));
-        return new Command.Txn(compares, ops(oracle, depth), ops(oracle, depth));
+        for (int i = random.nextInt(3); i > 0; i--) compares.add(compare(model));
+        return new Command.Txn(compares, ops(model, depth), ops(model, depth));
     }
 
-    private List<Command.Op> ops(Oracle oracle, int depth) {
+    private List<Command.Op> ops(ReferenceModel model, int depth) {
         List<Command.Op> ops = new ArrayList<>();
-        for (int i = random.nextInt(4); i > 0; i--) ops.add(op(oracle, depth));
+        for (int i = random.nextInt(4); i > 0; i--) ops.add(op(model, depth));
         return ops;
     }
 
-    private Command.Op op(Oracle oracle, int depth) {
-        int dice = random.nextInt(10);
-        if (dice < 4) return new Command.PutOp(put());
-        if (dice < 6) return new Command.DeleteRangeOp(delete());
-        if (dice < 8 && depth > 0) return new Command.TxnOp(txn(oracle, depth - 1));
-        return new Command.RangeOp(query(oracle));
+    private Command.Op op(ReferenceModel model, int depth) {
+        int roll = random.nextInt(10);
+        if (roll < 4) return new Command.PutOp(put());
+        if (roll < 6) return new Command.DeleteRangeOp(delete());
+        if (roll < 8 && depth > 0) return new Command.TxnOp(txn(model, depth - 1));
+        return new Command.RangeOp(query(model));
     }
 
-    private Command.Compare compare(Oracle oracle) {
+    private Command.Compare compare(ReferenceModel model) {
         Command.Target target = Command.Target.values()[random.nextInt(5)];
         long number =
                 target == Command.Target.VERSION || target == Command.Target.LEASE
                         ? random.nextInt(4)
-                        : random.nextLong(oracle.revision() + 1);
+                        : random.nextLong(model.revision() + 1);
         byte[] value = new byte[random.nextInt(3)];
         random.nextBytes(value);
         return new Command.Compare(

@@ -10,8 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.state.RangeQuery.Order;
-import io.quorate.engine.state.RangeQuery.SortTarget;
+import io.quorate.engine.state.command.RequestValidator;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.RangeQuery.Order;
+import io.quorate.engine.state.model.RangeQuery.SortTarget;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -26,32 +29,32 @@ import java.util.NoSuchElementException;
 class RangeStreamTest {
     private static final int KEYS = 100;
 
-    private final Story story = new Story();
+    private final StateMachineFixture fixture = new StateMachineFixture();
 
     @BeforeEach
     void fill() {
-        for (int i = 0; i < KEYS; i++) story.put("k%03d".formatted(i), "x".repeat(100));
+        for (int i = 0; i < KEYS; i++) fixture.put("k%03d".formatted(i), "x".repeat(100));
     }
 
     @AfterEach
     void close() {
-        story.close();
+        fixture.close();
     }
 
-    private List<RangeStream.Chunk> read(Requests.Query query, long targetBytes) {
+    private List<RangeStream.Chunk> read(Requests.QueryBuilder query, long targetBytes) {
         List<RangeStream.Chunk> chunks = new ArrayList<>();
-        story.state.rangeStream(query.query(), targetBytes).forEachRemaining(chunks::add);
+        fixture.state.rangeStream(query.build(), targetBytes).forEachRemaining(chunks::add);
         return chunks;
     }
 
     private static List<Integer> sizes(List<RangeStream.Chunk> chunks) {
-        return chunks.stream().map(chunk -> chunk.part().kvs().size()).toList();
+        return chunks.stream().map(chunk -> chunk.result().kvs().size()).toList();
     }
 
     @Test
     @Tag("KV-25")
     @Tag("KV-26")
-    void chunksGrowFromTenTowardsTheTarget() {
+    void chunkSizeStartsAtTenAndAdaptsToTarget() {
         assertEquals(List.of(10, 20, 40, 30), sizes(read(all(), 1 << 20)));
         // 2500 bytes are about 19 of these keys: 20 are near enough.
         assertEquals(List.of(10, 20, 20, 20, 20, 10), sizes(read(all(), 2600)));
@@ -62,87 +65,88 @@ class RangeStreamTest {
 
     @Test
     @Tag("KV-27")
-    void onlyTheLastChunkTellsRevisionAndCount() {
+    void onlyLastChunkHasRevisionAndCount() {
         List<RangeStream.Chunk> chunks = read(all(), 1 << 20);
         for (RangeStream.Chunk chunk : chunks.subList(0, 3)) {
             assertFalse(chunk.last());
-            assertEquals(0, chunk.part().revision());
-            assertEquals(0, chunk.part().count());
-            assertFalse(chunk.part().more());
+            assertEquals(0, chunk.result().revision());
+            assertEquals(0, chunk.result().count());
+            assertFalse(chunk.result().more());
         }
         assertTrue(chunks.getLast().last());
-        assertEquals(KEYS + 1, chunks.getLast().part().revision());
-        assertEquals(KEYS, chunks.getLast().part().count());
-        assertFalse(chunks.getLast().part().more());
+        assertEquals(KEYS + 1, chunks.getLast().result().revision());
+        assertEquals(KEYS, chunks.getLast().result().count());
+        assertFalse(chunks.getLast().result().more());
     }
 
     @Test
     @Tag("KV-27")
-    void aLimitLeavesTheCountWhole() {
+    void limitDoesNotAffectCount() {
         List<RangeStream.Chunk> chunks = read(range("k010", "k090").limit(25), 1 << 20);
         assertEquals(List.of(10, 15), sizes(chunks));
-        assertTrue(chunks.getLast().part().more());
-        assertEquals(80, chunks.getLast().part().count());
+        assertTrue(chunks.getLast().result().more());
+        assertEquals(80, chunks.getLast().result().count());
         assertEquals(List.of(3), sizes(read(all().limit(3), 1 << 20)));
-        assertFalse(read(all().limit(KEYS), 1 << 20).getLast().part().more());
+        assertFalse(read(all().limit(KEYS), 1 << 20).getLast().result().more());
     }
 
     @Test
     @Tag("KV-28")
-    void allChunksAreOfTheFirstOnesRevision() {
-        RangeStream stream = story.state.rangeStream(all().query(), 1 << 20);
+    void allChunksUseRevisionOfFirstChunk() {
+        RangeStream stream = fixture.state.rangeStream(all().build(), 1 << 20);
         stream.next();
-        story.apply(Requests.delete("k", "l"));
-        story.apply(put("k0105", "new"));
+        fixture.apply(Requests.delete("k", "l"));
+        fixture.apply(put("k0105", "new"));
         RangeStream.Chunk chunk = stream.next();
-        assertEquals("k010", text(chunk.part().kvs().getFirst().key()));
+        assertEquals("k010", text(chunk.result().kvs().getFirst().key()));
         while (!chunk.last()) chunk = stream.next();
-        assertEquals(KEYS + 1, chunk.part().revision());
-        assertEquals(KEYS, chunk.part().count());
+        assertEquals(KEYS + 1, chunk.result().revision());
+        assertEquals(KEYS, chunk.result().count());
         assertFalse(stream.hasNext());
         assertThrows(NoSuchElementException.class, stream::next);
     }
 
     @Test
-    void aReaderThatIsTooSlowLearnsOfTheCompaction() {
-        RangeStream stream = story.state.rangeStream(all().query(), 1 << 20);
+    void failsWhenRevisionIsCompactedBetweenChunks() {
+        RangeStream stream = fixture.state.rangeStream(all().build(), 1 << 20);
         stream.next();
-        story.put("k", "1");
-        story.compact(KEYS + 2);
-        EtcdException late = assertThrows(EtcdException.class, stream::next);
-        assertEquals(EtcdError.COMPACTED, late.error());
+        fixture.put("k", "1");
+        fixture.compact(KEYS + 2);
+        EtcdException exception = assertThrows(EtcdException.class, stream::next);
+        assertEquals(EtcdError.COMPACTED, exception.error());
     }
 
     @Test
     @Tag("KV-30")
-    void countOnlyIsOneChunk() {
+    void countOnlyReturnsOneChunk() {
         List<RangeStream.Chunk> chunks = read(all().countOnly(), 1 << 20);
         assertEquals(1, chunks.size());
-        assertEquals(KEYS, chunks.getFirst().part().count());
-        assertEquals(KEYS + 1, chunks.getFirst().part().revision());
+        assertEquals(KEYS, chunks.getFirst().result().count());
+        assertEquals(KEYS + 1, chunks.getFirst().result().revision());
     }
 
     @Test
-    void anEmptyRangeIsOneChunk() {
+    void emptyRangeReturnsOneChunk() {
         List<RangeStream.Chunk> chunks = read(range("x", "y"), 1 << 20);
         assertEquals(1, chunks.size());
         assertTrue(chunks.getFirst().last());
-        assertEquals(KEYS + 1, chunks.getFirst().part().revision());
+        assertEquals(KEYS + 1, chunks.getFirst().result().revision());
     }
 
     @Test
     @Tag("KV-29")
-    void sortsAndFiltersAreNotForStreams() {
-        assertRefused(EtcdError.STREAM_SORT, all().sort(SortTarget.MOD, Order.ASCEND));
-        assertRefused(EtcdError.STREAM_SORT, all().sort(SortTarget.KEY, Order.DESCEND));
-        assertRefused(EtcdError.STREAM_FILTERS, all().mod(1, 0));
-        assertRefused(EtcdError.KEY_NOT_PROVIDED, range("", "\0"));
-        RequestChecks.checkStream(all().sort(SortTarget.KEY, Order.ASCEND).query());
+    void rejectsCustomSortAndRevisionFilters() {
+        assertRejected(EtcdError.STREAM_SORT, all().sort(SortTarget.MOD, Order.ASCEND));
+        assertRejected(EtcdError.STREAM_SORT, all().sort(SortTarget.KEY, Order.DESCEND));
+        assertRejected(EtcdError.STREAM_FILTERS, all().mod(1, 0));
+        assertRejected(EtcdError.KEY_NOT_PROVIDED, range("", "\0"));
+        RequestValidator.checkStream(all().sort(SortTarget.KEY, Order.ASCEND).build());
     }
 
-    private static void assertRefused(EtcdError error, Requests.Query query) {
-        var refused =
-                assertThrows(EtcdException.class, () -> RequestChecks.checkStream(query.query()));
-        assertEquals(error, refused.error());
+    private static void assertRejected(EtcdError error, Requests.QueryBuilder query) {
+        var rejected =
+                assertThrows(
+                        EtcdException.class, () -> RequestValidator.checkStream(query.build()));
+        assertEquals(error, rejected.error());
     }
 }

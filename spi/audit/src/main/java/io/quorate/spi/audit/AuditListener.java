@@ -23,11 +23,11 @@ public interface AuditListener extends AutoCloseable {
     /**
      * Some calls have ended.
      *
-     * @param calls 1 to 1,000; the listener may keep the list
-     * @param leftOut how many others were left out since the last batch that was taken
+     * @param records 1 to 1,000; the listener may keep the list
+     * @param droppedCount how many others were left out since the last batch that was taken
      * @throws Exception when they cannot be passed on
      */
-    void record(List<AuditRecord> calls, long leftOut) throws Exception;
+    void record(List<AuditRecord> records, long droppedCount) throws Exception;
 
     /** The member stops, and has told all; it waits for five seconds at most. */
     @Override

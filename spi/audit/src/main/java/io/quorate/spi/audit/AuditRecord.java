@@ -17,7 +17,7 @@ import java.util.StringJoiner;
  * @param method such as {@code /etcdserverpb.KV/Put} for a call by gRPC or JSON, or {@code PUT
  *     /v2/keys} for one of the v2 API
  * @param targets what it was about, at most 32
- * @param furtherTargets how many more there were
+ * @param omittedTargets how many more there were
  * @param revision of the store, as the answer tells it; 0 where it tells none
  * @param code {@code OK}, or why it failed, by gRPC's name; the HTTP status for the v2 API
  * @param error the text of the failure; empty for none
@@ -30,7 +30,7 @@ public record AuditRecord(
         String remote,
         String method,
         List<Target> targets,
-        int furtherTargets,
+        int omittedTargets,
         long revision,
         String code,
         String error) {
@@ -59,29 +59,29 @@ public record AuditRecord(
      */
     public String toJson() {
         StringJoiner json = new StringJoiner(",", "{", "}");
-        text(json, "time", time.toString());
-        text(json, "user", user);
-        text(json, "certificate", certificate);
-        text(json, "remote", remote);
-        text(json, "method", method);
+        writeIfNotEmpty(json, "time", time.toString());
+        writeIfNotEmpty(json, "user", user);
+        writeIfNotEmpty(json, "certificate", certificate);
+        writeIfNotEmpty(json, "remote", remote);
+        writeIfNotEmpty(json, "method", method);
         if (!targets.isEmpty()) {
             StringJoiner array = new StringJoiner(",", "\"targets\":[", "]");
             for (Target target : targets) {
                 StringJoiner object = new StringJoiner(",", "{", "}");
                 object.add(quote(target.kind) + ":" + quote(target.name));
-                text(object, "range_end", target.rangeEnd);
+                writeIfNotEmpty(object, "range_end", target.rangeEnd);
                 array.add(object.toString());
             }
             json.add(array.toString());
         }
-        if (furtherTargets > 0) json.add("\"further_targets\":" + furtherTargets);
+        if (omittedTargets > 0) json.add("\"further_targets\":" + omittedTargets);
         if (revision != 0) json.add("\"revision\":" + revision);
-        text(json, "code", code);
-        text(json, "error", error);
+        writeIfNotEmpty(json, "code", code);
+        writeIfNotEmpty(json, "error", error);
         return json.toString();
     }
 
-    private static void text(StringJoiner json, String name, String value) {
+    private static void writeIfNotEmpty(StringJoiner json, String name, String value) {
         if (!value.isEmpty()) json.add("\"" + name + "\":" + quote(value));
     }
 

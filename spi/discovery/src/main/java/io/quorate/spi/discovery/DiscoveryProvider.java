@@ -9,14 +9,14 @@ import io.quorate.spi.plugin.Stable;
  * data (CS-03). Laws:
  *
  * <ul>
- *   <li>All members that found a cluster get the same answer but for {@link Founders#self}: the ids
- *       of the members and of the cluster follow from it (ID-01, ID-02), and it is what their logs
- *       begin with.
+ *   <li>All members that found a cluster get the same answer but for {@link
+ *       InitialCluster#localName}: the ids of the members and of the cluster follow from it (ID-01,
+ *       ID-02), and it is what their logs begin with.
  *   <li>The answer holds all founders, or there is none: a member that starts with a part of them
  *       would found a cluster of its own.
  *   <li>Asking again, after a crash or a failure, does no harm.
- *   <li>What was read with {@link io.quorate.spi.plugin.Settings#secret} is in no error and in no
- *       log line.
+ *   <li>What was read with {@link io.quorate.spi.plugin.Settings#getSecret} is in no error and in
+ *       no log line.
  * </ul>
  */
 @Stable(since = "1.0")
@@ -44,5 +44,5 @@ public interface DiscoveryProvider extends Plugin {
      * @throws DiscoveryException when they cannot be found; the message names the next step
      * @throws IllegalArgumentException for a setting that is refused
      */
-    Founders find(DiscoveryEnv env);
+    InitialCluster discover(DiscoveryEnv env);
 }

@@ -19,10 +19,10 @@ import java.util.Arrays;
 @Experimental(decideIn = "1.1")
 public final class ByteTree<V> {
     /** Entries of a leaf, children of a branch. */
-    private static final int WIDTH = 32;
+    private static final int NODE_CAPACITY = 32;
 
     /** A node below this size is merged with a neighbour when both fit well into one. */
-    private static final int SPARSE = WIDTH / 4;
+    private static final int MERGE_THRESHOLD = NODE_CAPACITY / 4;
 
     private static final ByteTree<?> EMPTY = new ByteTree<>(null, 0);
 
@@ -55,8 +55,8 @@ public final class ByteTree<V> {
     }
 
     /** Keys in [from, toExclusive); a null bound is open. */
-    public Walk<V> walk(byte[] from, byte[] toExclusive, boolean descending) {
-        return new Walk<>(root, from, toExclusive, descending);
+    public RangeIterator<V> iterator(byte[] from, byte[] toExclusive, boolean descending) {
+        return new RangeIterator<>(root, from, toExclusive, descending);
     }
 
     private static <V> V find(Node<V> node, byte[] key) {
@@ -64,8 +64,8 @@ public final class ByteTree<V> {
             switch (node) {
                 case Branch<V> branch -> node = branch.child(branch.childFor(key));
                 case Leaf<V> leaf -> {
-                    int at = leaf.search(key);
-                    return at < 0 ? null : leaf.value(at);
+                    int index = leaf.search(key);
+                    return index < 0 ? null : leaf.value(index);
                 }
             }
         }
@@ -78,8 +78,8 @@ public final class ByteTree<V> {
         private Node<V> root;
         private long size;
         // What the last put or remove found, and the node that a split made to the right.
-        private V previous;
-        private Node<V> right;
+        private V previousValue;
+        private Node<V> splitSibling;
 
         private Editor(ByteTree<V> from) {
             root = from.root;
@@ -92,30 +92,30 @@ public final class ByteTree<V> {
 
         /** Sets a key; returns the value it had, or null. */
         public V put(byte[] key, V value) {
-            previous = null;
+            previousValue = null;
             if (root == null) root = new Leaf<>(owner);
             root = put(root, key, value);
-            if (right != null) {
-                root = new Branch<>(owner, root, right);
-                right = null;
+            if (splitSibling != null) {
+                root = new Branch<>(owner, root, splitSibling);
+                splitSibling = null;
             }
-            if (previous == null) size++;
-            return previous;
+            if (previousValue == null) size++;
+            return previousValue;
         }
 
         /** Removes a key; returns the value it had, or null. */
         public V remove(byte[] key) {
-            previous = null;
+            previousValue = null;
             if (root == null) return null;
             root = remove(root, key);
-            if (previous != null) size--;
+            if (previousValue != null) size--;
             while (root instanceof Branch<V> branch && branch.size == 1) root = branch.child(0);
             if (root.size == 0) root = null;
-            return previous;
+            return previousValue;
         }
 
         /** The tree as it stands now. Later changes of this editor leave it alone. */
-        public ByteTree<V> tree() {
+        public ByteTree<V> build() {
             owner = new Object();
             return root == null ? empty() : new ByteTree<>(root, size);
         }
@@ -128,44 +128,44 @@ public final class ByteTree<V> {
         }
 
         private Node<V> putIntoLeaf(Leaf<V> leaf, byte[] key, V value) {
-            int at = leaf.search(key);
-            Leaf<V> mine = leaf.ownedBy(owner);
-            if (at >= 0) {
-                previous = mine.value(at);
-                mine.slots[at] = value;
-                return mine;
+            int index = leaf.search(key);
+            Leaf<V> copy = leaf.mutableFor(owner);
+            if (index >= 0) {
+                previousValue = copy.value(index);
+                copy.slots[index] = value;
+                return copy;
             }
-            insert(mine, -at - 1, key, value);
-            return mine;
+            insert(copy, -index - 1, key, value);
+            return copy;
         }
 
         private Node<V> putIntoBranch(Branch<V> branch, byte[] key, V value) {
-            int at = branch.childFor(key);
-            Node<V> child = put(branch.child(at), key, value);
-            Branch<V> mine = branch.ownedBy(owner);
-            mine.slots[at] = child;
+            int index = branch.childFor(key);
+            Node<V> child = put(branch.child(index), key, value);
+            Branch<V> copy = branch.mutableFor(owner);
+            copy.slots[index] = child;
             // Only at the left edge: a key below all others lowers the bound of the first child, or
             // a split of that child would put a smaller key behind it.
-            if (at == 0 && Arrays.compareUnsigned(key, mine.keys[0]) < 0) mine.keys[0] = key;
-            if (right != null) {
-                Node<V> grown = right;
-                right = null;
-                insert(mine, at + 1, grown.keys[0], grown);
+            if (index == 0 && Arrays.compareUnsigned(key, copy.keys[0]) < 0) copy.keys[0] = key;
+            if (splitSibling != null) {
+                Node<V> sibling = splitSibling;
+                splitSibling = null;
+                insert(copy, index + 1, sibling.keys[0], sibling);
             }
-            return mine;
+            return copy;
         }
 
-        /** Inserts into an owned node; a full one is split and {@link #right} set. */
-        private void insert(Node<V> node, int at, byte[] key, Object slot) {
-            if (node.size < WIDTH) {
-                node.insert(at, key, slot);
+        /** Inserts into an owned node; a full one is split and {@link #splitSibling} set. */
+        private void insert(Node<V> node, int index, byte[] key, Object slot) {
+            if (node.size < NODE_CAPACITY) {
+                node.insert(index, key, slot);
                 return;
             }
-            int keep = at == WIDTH ? WIDTH : WIDTH / 2;
-            Node<V> other = node.splitOff(keep, owner);
-            if (at <= keep && node.size < WIDTH) node.insert(at, key, slot);
-            else other.insert(at - keep, key, slot);
-            right = other;
+            int splitIndex = index == NODE_CAPACITY ? NODE_CAPACITY : NODE_CAPACITY / 2;
+            Node<V> sibling = node.splitOff(splitIndex, owner);
+            if (index <= splitIndex && node.size < NODE_CAPACITY) node.insert(index, key, slot);
+            else sibling.insert(index - splitIndex, key, slot);
+            splitSibling = sibling;
         }
 
         private Node<V> remove(Node<V> node, byte[] key) {
@@ -176,42 +176,44 @@ public final class ByteTree<V> {
         }
 
         private Node<V> removeFromLeaf(Leaf<V> leaf, byte[] key) {
-            int at = leaf.search(key);
-            if (at < 0) return leaf;
-            previous = leaf.value(at);
-            Leaf<V> mine = leaf.ownedBy(owner);
-            mine.delete(at);
-            return mine;
+            int index = leaf.search(key);
+            if (index < 0) return leaf;
+            previousValue = leaf.value(index);
+            Leaf<V> copy = leaf.mutableFor(owner);
+            copy.delete(index);
+            return copy;
         }
 
         private Node<V> removeFromBranch(Branch<V> branch, byte[] key) {
-            int at = branch.childFor(key);
-            Node<V> child = remove(branch.child(at), key);
-            if (previous == null) return branch;
-            Branch<V> mine = branch.ownedBy(owner);
-            mine.slots[at] = child;
-            if (child.size == 0) mine.delete(at);
-            else if (child.size < SPARSE && mine.size > 1) mergeSparse(mine, at > 0 ? at - 1 : 0);
-            return mine;
+            int index = branch.childFor(key);
+            Node<V> child = remove(branch.child(index), key);
+            if (previousValue == null) return branch;
+            Branch<V> copy = branch.mutableFor(owner);
+            copy.slots[index] = child;
+            if (child.size == 0) copy.delete(index);
+            else if (child.size < MERGE_THRESHOLD && copy.size > 1) {
+                mergeSiblings(copy, index > 0 ? index - 1 : 0);
+            }
+            return copy;
         }
 
         /** Joins the children at {@code left} and right of it when the result has room to grow. */
-        private void mergeSparse(Branch<V> parent, int left) {
+        private void mergeSiblings(Branch<V> parent, int left) {
             Node<V> a = parent.child(left);
             Node<V> b = parent.child(left + 1);
-            if (a.size + b.size > WIDTH * 3 / 4) return;
-            Node<V> joined = a.ownedBy(owner);
-            joined.addAll(b, parent.keys[left + 1]);
-            parent.slots[left] = joined;
+            if (a.size + b.size > NODE_CAPACITY * 3 / 4) return;
+            Node<V> merged = a.mutableFor(owner);
+            merged.addAll(b, parent.keys[left + 1]);
+            parent.slots[left] = merged;
             parent.delete(left + 1);
         }
     }
 
     /** A walk over one tree; starts before the first key. Used by one thread. */
-    public static final class Walk<V> {
+    public static final class RangeIterator<V> {
         private static final int MAX_DEPTH = 32;
 
-        private final byte[] stop;
+        private final byte[] endKey;
         private final boolean descending;
         private final Object[] path = new Object[MAX_DEPTH];
         private final int[] positions = new int[MAX_DEPTH];
@@ -219,9 +221,9 @@ public final class ByteTree<V> {
         private byte[] key;
         private V value;
 
-        private Walk(Node<V> root, byte[] from, byte[] toExclusive, boolean descending) {
+        private RangeIterator(Node<V> root, byte[] from, byte[] toExclusive, boolean descending) {
             this.descending = descending;
-            this.stop = descending ? from : toExclusive;
+            this.endKey = descending ? from : toExclusive;
             if (root != null) seek(root, descending ? toExclusive : from);
         }
 
@@ -230,16 +232,16 @@ public final class ByteTree<V> {
             while (depth >= 0) {
                 @SuppressWarnings("unchecked")
                 Node<V> node = (Node<V>) path[depth];
-                int at = positions[depth];
-                positions[depth] = descending ? at - 1 : at + 1;
-                if (at < 0 || at >= node.size) {
+                int index = positions[depth];
+                positions[depth] = descending ? index - 1 : index + 1;
+                if (index < 0 || index >= node.size) {
                     depth--;
                     continue;
                 }
                 switch (node) {
-                    case Branch<V> branch -> descend(branch.child(at));
+                    case Branch<V> branch -> descend(branch.child(index));
                     case Leaf<V> leaf -> {
-                        return take(leaf, at);
+                        return moveTo(leaf, index);
                     }
                 }
             }
@@ -256,23 +258,23 @@ public final class ByteTree<V> {
             return value;
         }
 
-        private boolean take(Leaf<V> leaf, int at) {
-            byte[] found = leaf.keys[at];
-            if (isPastStop(found)) {
+        private boolean moveTo(Leaf<V> leaf, int index) {
+            byte[] candidate = leaf.keys[index];
+            if (isPastEnd(candidate)) {
                 depth = -1;
                 key = null;
                 value = null;
                 return false;
             }
-            key = found;
-            value = leaf.value(at);
+            key = candidate;
+            value = leaf.value(index);
             return true;
         }
 
-        private boolean isPastStop(byte[] found) {
-            if (stop == null) return false;
-            int order = Arrays.compareUnsigned(found, stop);
-            return descending ? order < 0 : order >= 0;
+        private boolean isPastEnd(byte[] candidate) {
+            if (endKey == null) return false;
+            int comparison = Arrays.compareUnsigned(candidate, endKey);
+            return descending ? comparison < 0 : comparison >= 0;
         }
 
         private void descend(Node<V> child) {
@@ -293,12 +295,12 @@ public final class ByteTree<V> {
             }
             Node<V> node = root;
             while (node instanceof Branch<V> branch) {
-                int at = branch.childFor(start);
-                push(branch, descending ? at - 1 : at + 1);
-                node = branch.child(at);
+                int index = branch.childFor(start);
+                push(branch, descending ? index - 1 : index + 1);
+                node = branch.child(index);
             }
-            int at = node.search(start);
-            int lower = at < 0 ? -at - 1 : at;
+            int index = node.search(start);
+            int lower = index < 0 ? -index - 1 : index;
             push(node, descending ? lower - 1 : lower);
         }
     }
@@ -308,8 +310,8 @@ public final class ByteTree<V> {
      * the child's smallest and above all of the child before.
      */
     private abstract static sealed class Node<V> {
-        final byte[][] keys = new byte[WIDTH][];
-        final Object[] slots = new Object[WIDTH];
+        final byte[][] keys = new byte[NODE_CAPACITY][];
+        final Object[] slots = new Object[NODE_CAPACITY];
         int size;
         // The editor that may change this node in place; compared only, never used.
         final Object owner;
@@ -318,9 +320,9 @@ public final class ByteTree<V> {
             this.owner = owner;
         }
 
-        abstract Node<V> blank(Object newOwner);
+        abstract Node<V> newEmpty(Object newOwner);
 
-        abstract Node<V> ownedBy(Object editor);
+        abstract Node<V> mutableFor(Object editor);
 
         /** The position of a key, or -(insertion point) - 1. */
         final int search(byte[] key) {
@@ -328,39 +330,39 @@ public final class ByteTree<V> {
             int high = size - 1;
             while (low <= high) {
                 int middle = (low + high) >>> 1;
-                int order = Arrays.compareUnsigned(keys[middle], key);
-                if (order == 0) return middle;
-                if (order < 0) low = middle + 1;
+                int comparison = Arrays.compareUnsigned(keys[middle], key);
+                if (comparison == 0) return middle;
+                if (comparison < 0) low = middle + 1;
                 else high = middle - 1;
             }
             return -low - 1;
         }
 
-        final void insert(int at, byte[] key, Object slot) {
-            System.arraycopy(keys, at, keys, at + 1, size - at);
-            System.arraycopy(slots, at, slots, at + 1, size - at);
-            keys[at] = key;
-            slots[at] = slot;
+        final void insert(int index, byte[] key, Object slot) {
+            System.arraycopy(keys, index, keys, index + 1, size - index);
+            System.arraycopy(slots, index, slots, index + 1, size - index);
+            keys[index] = key;
+            slots[index] = slot;
             size++;
         }
 
-        final void delete(int at) {
+        final void delete(int index) {
             size--;
-            System.arraycopy(keys, at + 1, keys, at, size - at);
-            System.arraycopy(slots, at + 1, slots, at, size - at);
+            System.arraycopy(keys, index + 1, keys, index, size - index);
+            System.arraycopy(slots, index + 1, slots, index, size - index);
             keys[size] = null;
             slots[size] = null;
         }
 
-        final Node<V> splitOff(int keep, Object newOwner) {
-            Node<V> other = blank(newOwner);
-            other.size = size - keep;
-            System.arraycopy(keys, keep, other.keys, 0, other.size);
-            System.arraycopy(slots, keep, other.slots, 0, other.size);
-            Arrays.fill(keys, keep, size, null);
-            Arrays.fill(slots, keep, size, null);
-            size = keep;
-            return other;
+        final Node<V> splitOff(int splitIndex, Object newOwner) {
+            Node<V> sibling = newEmpty(newOwner);
+            sibling.size = size - splitIndex;
+            System.arraycopy(keys, splitIndex, sibling.keys, 0, sibling.size);
+            System.arraycopy(slots, splitIndex, sibling.slots, 0, sibling.size);
+            Arrays.fill(keys, splitIndex, size, null);
+            Arrays.fill(slots, splitIndex, size, null);
+            size = splitIndex;
+            return sibling;
         }
 
         /** Appends a right neighbour, whose separator in the parent becomes its first key. */
@@ -384,19 +386,19 @@ public final class ByteTree<V> {
         }
 
         @SuppressWarnings("unchecked")
-        V value(int at) {
-            return (V) slots[at];
+        V value(int index) {
+            return (V) slots[index];
         }
 
         @Override
-        Leaf<V> blank(Object newOwner) {
+        Leaf<V> newEmpty(Object newOwner) {
             return new Leaf<>(newOwner);
         }
 
         @Override
-        Leaf<V> ownedBy(Object editor) {
+        Leaf<V> mutableFor(Object editor) {
             if (owner == editor) return this;
-            Leaf<V> copy = blank(editor);
+            Leaf<V> copy = newEmpty(editor);
             copyInto(copy);
             return copy;
         }
@@ -414,25 +416,25 @@ public final class ByteTree<V> {
         }
 
         @SuppressWarnings("unchecked")
-        Node<V> child(int at) {
-            return (Node<V>) slots[at];
+        Node<V> child(int index) {
+            return (Node<V>) slots[index];
         }
 
         /** The child that holds the key if any does. */
         int childFor(byte[] key) {
-            int at = search(key);
-            return at >= 0 ? at : Math.max(0, -at - 2);
+            int index = search(key);
+            return index >= 0 ? index : Math.max(0, -index - 2);
         }
 
         @Override
-        Branch<V> blank(Object newOwner) {
+        Branch<V> newEmpty(Object newOwner) {
             return new Branch<>(newOwner);
         }
 
         @Override
-        Branch<V> ownedBy(Object editor) {
+        Branch<V> mutableFor(Object editor) {
             if (owner == editor) return this;
-            Branch<V> copy = blank(editor);
+            Branch<V> copy = newEmpty(editor);
             copyInto(copy);
             return copy;
         }

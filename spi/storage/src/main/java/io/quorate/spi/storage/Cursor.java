@@ -15,15 +15,20 @@ public interface Cursor extends AutoCloseable {
     byte[] value();
 
     /**
-     * What its value begins and ends with: fills {@code first} from its start and {@code last} up
-     * to its end, and answers how many bytes the value has. A shorter value fills less of them. A
-     * backend that keeps long values apart from their keys need not read what lies between.
+     * What its value begins and ends with: fills {@code prefix} from its start and {@code suffix}
+     * up to its end, and answers how many bytes the value has. A shorter value fills less of them.
+     * A backend that keeps long values apart from their keys need not read what lies between.
      */
-    default int valueEnds(byte[] first, byte[] last) {
+    default int readPrefixAndSuffix(byte[] prefix, byte[] suffix) {
         byte[] value = value();
-        int tail = Math.min(last.length, value.length);
-        System.arraycopy(value, 0, first, 0, Math.min(first.length, value.length));
-        System.arraycopy(value, value.length - tail, last, last.length - tail, tail);
+        int suffixLength = Math.min(suffix.length, value.length);
+        System.arraycopy(value, 0, prefix, 0, Math.min(prefix.length, value.length));
+        System.arraycopy(
+                value,
+                value.length - suffixLength,
+                suffix,
+                suffix.length - suffixLength,
+                suffixLength);
         return value.length;
     }
 

@@ -11,18 +11,18 @@ import java.nio.file.Path;
  */
 @Stable(since = "1.0")
 public final class DirectoryLock {
-    private static final String FILE = "LOCK";
+    private static final String FILE_NAME = "LOCK";
 
     /** How the names of files end that are being written and that nothing refers to yet. */
-    public static final String DRAFT_SUFFIX = ".tmp";
+    public static final String TEMP_SUFFIX = ".tmp";
 
     private DirectoryLock() {}
 
     /**
-     * @throws StorageException.Locked when somebody else has it
+     * @throws StorageException.LockedException when somebody else has it
      */
-    public static AutoCloseable take(StorageEnv env) {
-        Path path = env.directory().resolve(FILE);
+    public static AutoCloseable acquire(StorageEnv env) {
+        Path path = env.directory().resolve(FILE_NAME);
         try {
             return env.io().lock(path);
         } catch (IOException e) {
@@ -33,13 +33,14 @@ public final class DirectoryLock {
     /**
      * Gives the directory up.
      *
-     * @throws StorageException.Fatal when the lock cannot be given up
+     * @throws StorageException.FatalException when the lock cannot be given up
      */
     public static void release(AutoCloseable lock) {
         try {
             lock.close();
         } catch (Exception e) {
-            throw new StorageException.Fatal("cannot give up a lock: " + e.getMessage(), e);
+            throw new StorageException.FatalException(
+                    "cannot give up a lock: " + e.getMessage(), e);
         }
     }
 
@@ -49,9 +50,9 @@ public final class DirectoryLock {
      * left a rename in the page cache, and what is found at an open counts as durable from then on.
      */
     public static void recover(FileIo io, Path directory) throws IOException {
-        io.forceDirectory(directory);
+        io.syncDirectory(directory);
         for (Path path : io.list(directory)) {
-            if (path.getFileName().toString().endsWith(DRAFT_SUFFIX)) io.delete(path);
+            if (path.getFileName().toString().endsWith(TEMP_SUFFIX)) io.delete(path);
         }
     }
 }

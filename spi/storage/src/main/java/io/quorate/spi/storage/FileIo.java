@@ -9,24 +9,24 @@ import java.util.List;
 
 /**
  * Everything of a file system whose failure or reordering the contract suite injects. A full disk
- * is an {@link OutOfSpace}, every other failure another {@link IOException}.
+ * is an {@link DiskFullException}, every other failure another {@link IOException}.
  */
 @Stable(since = "1.0")
 public interface FileIo {
     /** Opens a file; never truncates. */
     Channel open(Path path, Mode mode) throws IOException;
 
-    /** Atomic replacement inside one file system; durable only after {@link #forceDirectory}. */
+    /** Atomic replacement inside one file system; durable only after {@link #syncDirectory}. */
     void rename(Path from, Path to) throws IOException;
 
-    /** Removes a file; durable only after {@link #forceDirectory}. */
+    /** Removes a file; durable only after {@link #syncDirectory}. */
     void delete(Path path) throws IOException;
 
-    /** Makes a directory; durable only after {@link #forceDirectory} of its parent. */
+    /** Makes a directory; durable only after {@link #syncDirectory} of its parent. */
     void createDirectory(Path path) throws IOException;
 
     /** fsync of the directory itself; throws, never warns. */
-    void forceDirectory(Path directory) throws IOException;
+    void syncDirectory(Path directory) throws IOException;
 
     /** The paths in a directory, sorted. */
     List<Path> list(Path directory) throws IOException;
@@ -45,7 +45,7 @@ public interface FileIo {
     /**
      * Takes an exclusive lock that ends with close or with the process.
      *
-     * @throws StorageException.Locked when it is taken
+     * @throws StorageException.LockedException when it is taken
      */
     AutoCloseable lock(Path path) throws IOException;
 
@@ -53,10 +53,10 @@ public interface FileIo {
      * The disk or a quota is full: nothing of the failed call was done, except that a write or a
      * preallocation may have happened in part.
      */
-    final class OutOfSpace extends IOException {
+    final class DiskFullException extends IOException {
         private static final long serialVersionUID = 1;
 
-        public OutOfSpace(String message, Throwable cause) {
+        public DiskFullException(String message, Throwable cause) {
             super(message, cause);
         }
     }
@@ -82,7 +82,7 @@ public interface FileIo {
          * fdatasync, or fsync with {@code metadata}. After an exception all since the last good one
          * is in doubt.
          */
-        void force(boolean metadata) throws IOException;
+        void sync(boolean metadata) throws IOException;
 
         /**
          * Writes zeros from the present size up to this one, so that later writes there allocate

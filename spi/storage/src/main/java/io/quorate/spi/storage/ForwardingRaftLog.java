@@ -11,80 +11,80 @@ import java.util.concurrent.CompletableFuture;
  */
 @Stable(since = "1.0")
 public abstract class ForwardingRaftLog implements RaftLog {
-    private final RaftLog log;
+    private final RaftLog delegate;
 
-    /** Forwards to {@code log}, which closes with this one. */
-    protected ForwardingRaftLog(RaftLog log) {
-        this.log = log;
+    /** Forwards to {@code delegate}, which closes with this one. */
+    protected ForwardingRaftLog(RaftLog delegate) {
+        this.delegate = delegate;
     }
 
     @Override
-    public Identity identity() {
-        return log.identity();
+    public LogIdentity identity() {
+        return delegate.identity();
     }
 
     @Override
-    public void initialize(Identity identity) {
-        log.initialize(identity);
+    public void initialize(LogIdentity identity) {
+        delegate.initialize(identity);
     }
 
     @Override
     public long baseIndex() {
-        return log.baseIndex();
+        return delegate.baseIndex();
     }
 
     @Override
     public long baseTerm() {
-        return log.baseTerm();
+        return delegate.baseTerm();
     }
 
     @Override
     public long lastIndex() {
-        return log.lastIndex();
+        return delegate.lastIndex();
     }
 
     @Override
     public long durableIndex() {
-        return log.durableIndex();
+        return delegate.durableIndex();
     }
 
     @Override
     public HardState hardState() {
-        return log.hardState();
+        return delegate.hardState();
     }
 
     @Override
     public long term(long index) {
-        return log.term(index);
+        return delegate.term(index);
     }
 
     @Override
-    public CompletableFuture<Void> append(List<LogEntry> entries, HardState hardStateOrNull) {
-        return log.append(entries, hardStateOrNull);
+    public CompletableFuture<Void> append(List<LogEntry> entries, HardState hardState) {
+        return delegate.append(entries, hardState);
     }
 
     @Override
     public List<LogEntry> read(long from, long toExclusive, long maxBytes) {
-        return log.read(from, toExclusive, maxBytes);
+        return delegate.read(from, toExclusive, maxBytes);
     }
 
     @Override
     public void compact(long index) {
-        log.compact(index);
+        delegate.compact(index);
     }
 
     @Override
     public void reset(long index, long term) {
-        log.reset(index, term);
+        delegate.reset(index, term);
     }
 
     @Override
     public long sizeOnDisk() {
-        return log.sizeOnDisk();
+        return delegate.sizeOnDisk();
     }
 
     @Override
     public void close() {
-        log.close();
+        delegate.close();
     }
 }

@@ -10,60 +10,61 @@ import java.util.concurrent.CompletableFuture;
  */
 @Stable(since = "1.0")
 public abstract class ForwardingStateStore implements StateStore {
-    private final StateStore store;
+    private final StateStore delegate;
 
-    /** Forwards to {@code store}, which closes with this one. */
-    protected ForwardingStateStore(StateStore store) {
-        this.store = store;
+    /** Forwards to {@code delegate}, which closes with this one. */
+    protected ForwardingStateStore(StateStore delegate) {
+        this.delegate = delegate;
     }
 
     @Override
-    public Applied applied() {
-        return store.applied();
+    public LogPosition applied() {
+        return delegate.applied();
     }
 
     @Override
-    public Applied durableApplied() {
-        return store.durableApplied();
+    public LogPosition durableApplied() {
+        return delegate.durableApplied();
     }
 
     @Override
-    public CompletableFuture<Void> commit(WriteBatch batch, Applied at, Durability durability) {
-        return store.commit(batch, at, durability);
+    public CompletableFuture<Void> commit(
+            WriteBatch batch, LogPosition position, Durability durability) {
+        return delegate.commit(batch, position, durability);
     }
 
     @Override
     public ReadView view() {
-        return store.view();
+        return delegate.view();
     }
 
     @Override
-    public Install beginInstall(Applied at) {
-        return store.beginInstall(at);
+    public SnapshotInstaller beginInstall(LogPosition position) {
+        return delegate.beginInstall(position);
     }
 
     @Override
     public long sizeOnDisk() {
-        return store.sizeOnDisk();
+        return delegate.sizeOnDisk();
     }
 
     @Override
     public long sizeInUse() {
-        return store.sizeInUse();
+        return delegate.sizeInUse();
     }
 
     @Override
     public void defragment() {
-        store.defragment();
+        delegate.defragment();
     }
 
     @Override
     public void verify() {
-        store.verify();
+        delegate.verify();
     }
 
     @Override
     public void close() {
-        store.close();
+        delegate.close();
     }
 }

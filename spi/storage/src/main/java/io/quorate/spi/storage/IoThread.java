@@ -29,19 +29,19 @@ public final class IoThread {
 
     /** Runs a task and waits for it, also in a thread that is interrupted. */
     public <T> T call(Supplier<T> task) {
-        CompletableFuture<T> outcome = new CompletableFuture<>();
+        CompletableFuture<T> result = new CompletableFuture<>();
         executor.execute(() -> {
             try {
-                outcome.complete(task.get());
+                result.complete(task.get());
             } catch (Throwable e) {
-                outcome.completeExceptionally(e);
+                result.completeExceptionally(e);
             }
         });
-        return await(outcome);
+        return await(result);
     }
 
     /** Waits for the tasks given so far and ends the thread. */
-    public void finish() {
+    public void shutdown() {
         call(() -> null);
         executor.shutdown();
     }

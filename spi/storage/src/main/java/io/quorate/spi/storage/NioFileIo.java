@@ -33,16 +33,16 @@ public final class NioFileIo implements FileIo {
      * Linux may cache a file in pieces as large as its writes were, and goes through a whole piece
      * at each later fsync.
      */
-    private static final int ZERO_BYTES = 32 << 10;
+    private static final int ZERO_WRITE_BYTES = 32 << 10;
 
-    private static final int ZERO_FORCE_BYTES = 1 << 20;
+    private static final int ZERO_SYNC_INTERVAL_BYTES = 1 << 20;
 
     @Override
     public Channel open(Path path, Mode mode) throws IOException {
         try {
             return new NioChannel(path, mode);
         } catch (IOException e) {
-            throw sharpened(e);
+            throw translate(e);
         }
     }
 
@@ -52,7 +52,7 @@ public final class NioFileIo implements FileIo {
             Files.move(
                     from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {
-            throw sharpened(e);
+            throw translate(e);
         }
     }
 
@@ -66,12 +66,12 @@ public final class NioFileIo implements FileIo {
         try {
             Files.createDirectory(path);
         } catch (IOException e) {
-            throw sharpened(e);
+            throw translate(e);
         }
     }
 
     @Override
-    public void forceDirectory(Path directory) throws IOException {
+    public void syncDirectory(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }
@@ -96,11 +96,11 @@ public final class NioFileIo implements FileIo {
 
     @Override
     public long usableBytes(Path directory) {
-        return usable(directory);
+        return usableSpace(directory);
     }
 
     /** A file system that does not know its size tells by the write. */
-    private static long usable(Path path) {
+    private static long usableSpace(Path path) {
         File file = path.toFile();
         long free = file.getUsableSpace();
         return free > 0 || file.getTotalSpace() > 0 ? free : Long.MAX_VALUE;
@@ -111,21 +111,21 @@ public final class NioFileIo implements FileIo {
     public AutoCloseable lock(Path path) throws IOException {
         FileChannel channel =
                 FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-        boolean held = false;
+        boolean acquired = false;
         try {
             FileLock lock = channel.tryLock();
-            held = lock != null;
+            acquired = lock != null;
         } catch (OverlappingFileLockException e) {
-            throw locked(path, "another open store of this process");
+            throw alreadyLocked(path, "another open store of this process");
         } finally {
-            if (!held) channel.close();
+            if (!acquired) channel.close();
         }
-        if (!held) throw locked(path, "another process");
+        if (!acquired) throw alreadyLocked(path, "another process");
         return channel;
     }
 
-    private static StorageException.Locked locked(Path path, String holder) {
-        return new StorageException.Locked(
+    private static StorageException.LockedException alreadyLocked(Path path, String holder) {
+        return new StorageException.LockedException(
                 path.getParent()
                         + " is in use by "
                         + holder
@@ -135,13 +135,13 @@ public final class NioFileIo implements FileIo {
     }
 
     /** Java has no type for a full disk: the text of errno is all there is. */
-    private static IOException sharpened(IOException e) {
+    private static IOException translate(IOException e) {
         String message = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
         boolean full =
                 message.contains("no space left")
                         || message.contains("quota exceeded")
                         || message.contains("not enough space");
-        return full ? new OutOfSpace(e.getMessage(), e) : e;
+        return full ? new DiskFullException(e.getMessage(), e) : e;
     }
 
     /**
@@ -177,16 +177,16 @@ public final class NioFileIo implements FileIo {
 
         @Override
         public int read(ByteBuffer target, long position) throws IOException {
-            return (int) reading(channel -> channel.read(target, position));
+            return (int) withReader(channel -> channel.read(target, position));
         }
 
-        private long reading(Reading what) throws IOException {
+        private long withReader(ReadOperation operation) throws IOException {
             boolean interrupted = Thread.interrupted();
             try {
                 while (true) {
                     FileChannel current = reader;
                     try {
-                        if (current != null) return what.from(current);
+                        if (current != null) return operation.apply(current);
                     } catch (ClosedByInterruptException e) {
                         interrupted |= Thread.interrupted();
                     } catch (ClosedChannelException e) {
@@ -199,13 +199,13 @@ public final class NioFileIo implements FileIo {
             }
         }
 
-        private interface Reading {
-            long from(FileChannel channel) throws IOException;
+        private interface ReadOperation {
+            long apply(FileChannel channel) throws IOException;
         }
 
-        private synchronized void reopen(FileChannel broken) throws IOException {
+        private synchronized void reopen(FileChannel closedChannel) throws IOException {
             if (closed) throw new ClosedChannelException();
-            if (reader == broken) reader = FileChannel.open(path, StandardOpenOption.READ);
+            if (reader == closedChannel) reader = FileChannel.open(path, StandardOpenOption.READ);
         }
 
         private FileChannel writer() throws IOException {
@@ -218,39 +218,42 @@ public final class NioFileIo implements FileIo {
             try {
                 while (source.hasRemaining()) position += writer().write(source, position);
             } catch (IOException e) {
-                throw sharpened(e);
+                throw translate(e);
             }
         }
 
         @Override
-        public void force(boolean metadata) throws IOException {
+        public void sync(boolean metadata) throws IOException {
             writer().force(metadata);
         }
 
         /** What is not enough is better not filled up, for others may make do with it. */
-        private void requireSpace(long bytes) throws OutOfSpace {
-            long free = usable(path);
+        private void requireSpace(long bytes) throws DiskFullException {
+            long free = usableSpace(path);
             if (free >= bytes) return;
-            throw new OutOfSpace(path + " needs " + bytes + " bytes, " + free + " are left", null);
+            throw new DiskFullException(
+                    path + " needs " + bytes + " bytes, " + free + " are left", null);
         }
 
         @Override
         public void preallocate(long bytes) throws IOException {
             requireSpace(bytes - size());
-            ByteBuffer zeros = ByteBuffer.allocateDirect(ZERO_BYTES);
-            for (long at = size(); at < bytes; ) {
-                long end = Math.min(at + ZERO_FORCE_BYTES, bytes);
-                for (; at < end; at += zeros.position()) {
-                    write(zeros.clear().limit((int) Math.min(ZERO_BYTES, end - at)), at);
+            ByteBuffer zeros = ByteBuffer.allocateDirect(ZERO_WRITE_BYTES);
+            for (long offset = size(); offset < bytes; ) {
+                long end = Math.min(offset + ZERO_SYNC_INTERVAL_BYTES, bytes);
+                for (; offset < end; offset += zeros.position()) {
+                    write(
+                            zeros.clear().limit((int) Math.min(ZERO_WRITE_BYTES, end - offset)),
+                            offset);
                 }
                 // Bit by bit: one fsync of all of it would hold up those of other files.
-                force(false);
+                sync(false);
             }
         }
 
         @Override
         public long size() throws IOException {
-            return writer == null ? reading(FileChannel::size) : writer.size();
+            return writer == null ? withReader(FileChannel::size) : writer.size();
         }
 
         @Override

@@ -11,9 +11,9 @@ import java.util.concurrent.CompletableFuture;
  * <ul>
  *   <li>A unit whose {@link #append} future completed survives a crash (I1).
  *   <li>A crash keeps a prefix of the units appended, each whole.
- *   <li>After a {@link StorageException.Fatal} nothing succeeds until the log is opened again. A
- *       {@link StorageException.Corruption} that a read meets may be final too, and is reported
- *       then.
+ *   <li>After a {@link StorageException.FatalException} nothing succeeds until the log is opened
+ *       again. A {@link StorageException.CorruptionException} that a read meets may be final too,
+ *       and is reported then.
  *   <li>Calls that write never overlap, and each sees what the one before did; but they may come
  *       from different threads, the log's own among them. Any thread reads.
  *   <li>A thread that is interrupted while it appends gets a durable unit or an error, never less.
@@ -25,14 +25,14 @@ public interface RaftLog extends AutoCloseable {
      * The identity given to {@link #initialize}, or null for a log that has none yet. A log whose
      * creation was cut short by a crash has none either.
      */
-    Identity identity();
+    LogIdentity identity();
 
     /**
      * Writes the identity, durable on return. Called once for a new log.
      *
-     * @throws StorageException.NoSpace and then the log has none
+     * @throws StorageException.NoSpaceException and then the log has none
      */
-    void initialize(Identity identity);
+    void initialize(LogIdentity identity);
 
     /**
      * Index before the first entry held: 0 for a new log, the point given to compact or reset after
@@ -76,7 +76,7 @@ public interface RaftLog extends AutoCloseable {
      * @throws IllegalArgumentException for a gap, or for a replaced committed entry
      * @throws StorageException when nothing of the unit was taken
      */
-    CompletableFuture<Void> append(List<LogEntry> entries, HardState hardStateOrNull);
+    CompletableFuture<Void> append(List<LogEntry> entries, HardState hardState);
 
     /**
      * The entries [from, toExclusive) up to {@code maxBytes} of payload, at least one, their
@@ -99,7 +99,7 @@ public interface RaftLog extends AutoCloseable {
      * Empties the log after a snapshot was installed and gives it this base; durable on return. The
      * hard state stays, with its commit raised to {@code index}.
      *
-     * @throws StorageException.NoSpace and then the log is as it was
+     * @throws StorageException.NoSpaceException and then the log is as it was
      */
     void reset(long index, long term);
 

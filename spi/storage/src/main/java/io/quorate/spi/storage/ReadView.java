@@ -6,13 +6,13 @@ import io.quorate.spi.plugin.Stable;
 @Stable(since = "1.0")
 public interface ReadView extends AutoCloseable {
     /** The position that this view shows. */
-    Applied applied();
+    LogPosition applied();
 
     /**
      * The value, or null. The array is the caller's to read, not to change.
      *
-     * @throws StorageException.Closed after close
-     * @throws StorageException.Corruption when the bytes are not what was written
+     * @throws StorageException.ClosedException after close
+     * @throws StorageException.CorruptionException when the bytes are not what was written
      */
     byte[] get(Keyspace keyspace, byte[] key);
 

@@ -20,7 +20,7 @@ public interface StorageEnv {
 
     /**
      * The backend's own settings; it reads what it knows and calls {@link
-     * Settings#refuseUnknown()}.
+     * Settings#rejectUnknown()}.
      */
     Settings settings();
 
@@ -31,14 +31,15 @@ public interface StorageEnv {
     Executor background();
 
     /**
-     * Reports a failure that is final, {@link StorageException.Fatal} or {@link
-     * StorageException.Corruption}, also one found outside a call. The engine stops the member.
+     * Reports a failure that is final, {@link StorageException.FatalException} or {@link
+     * StorageException.CorruptionException}, also one found outside a call. The engine stops the
+     * member.
      *
      * <p>A full disk is not final. Background work that finds no room, such as a merge, is not
      * reported: the backend lets it wait and tries again by itself, after its next flush or when it
      * has freed space. To stop the member would only keep it from freeing some.
      */
-    void report(StorageException failure);
+    void reportFailure(StorageException failure);
 
     /**
      * A duration observed by the backend, in nanoseconds; the engine publishes it as a histogram.

@@ -43,8 +43,8 @@ public interface StorageProvider extends Plugin {
      * Opens the Raft log in {@code env.directory()}, creating it when the directory is empty, and
      * recovers it.
      *
-     * @throws StorageException.Corruption when durable bytes are not what was written
-     * @throws StorageException.Locked when another process or another open store holds the
+     * @throws StorageException.CorruptionException when durable bytes are not what was written
+     * @throws StorageException.LockedException when another process or another open store holds the
      *     directory
      */
     RaftLog openLog(StorageEnv env);

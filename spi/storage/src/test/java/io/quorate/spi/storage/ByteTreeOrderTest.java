@@ -29,43 +29,43 @@ class ByteTreeOrderTest {
         return "%05d".formatted(number).getBytes(StandardCharsets.UTF_8);
     }
 
-    private void check() {
-        ByteTree<Integer> now = tree.tree();
-        assertEquals(model.size(), now.size());
-        ByteTree.Walk<Integer> walk = now.walk(null, null, false);
+    private void assertMatchesModel() {
+        ByteTree<Integer> snapshot = tree.build();
+        assertEquals(model.size(), snapshot.size());
+        ByteTree.RangeIterator<Integer> iterator = snapshot.iterator(null, null, false);
         for (var entry : model.entrySet()) {
-            assertEquals(entry.getValue(), now.get(entry.getKey()));
-            assertTrue(walk.next());
-            assertEquals(entry.getValue(), walk.value());
+            assertEquals(entry.getValue(), snapshot.get(entry.getKey()));
+            assertTrue(iterator.next());
+            assertEquals(entry.getValue(), iterator.value());
         }
-        assertFalse(walk.next());
+        assertFalse(iterator.next());
     }
 
     @Test
-    void keysThatArriveBackwardsAreAllFound() {
+    void findsKeysInsertedInDescendingOrder() {
         for (int i = 3000; i > 0; i--) put(i);
-        check();
+        assertMatchesModel();
     }
 
     @Test
-    void keysThatArriveInOrderAreAllFound() {
+    void findsKeysInsertedInAscendingOrder() {
         for (int i = 0; i < 3000; i++) put(i);
-        check();
+        assertMatchesModel();
     }
 
     @Test
-    void growingAndShrinkingKeepsEveryKey() {
+    void matchesModelWhileGrowingAndShrinking() {
         long seed = Long.getLong("quorate.storage.seed", new Random().nextLong());
         Random random = new Random(seed);
         try {
             for (int phase = 0; phase < 20; phase++) {
                 int range = 1 + random.nextInt(20_000);
-                int puts = 10 + random.nextInt(80);
+                int putPercent = 10 + random.nextInt(80);
                 for (int i = 0; i < 3000; i++) {
-                    if (random.nextInt(100) < puts) put(random.nextInt(range));
+                    if (random.nextInt(100) < putPercent) put(random.nextInt(range));
                     else remove(random.nextInt(range));
                 }
-                check();
+                assertMatchesModel();
             }
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError("replay with -Dquorate.storage.seed=" + seed, e);

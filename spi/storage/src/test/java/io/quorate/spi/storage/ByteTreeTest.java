@@ -24,37 +24,37 @@ class ByteTreeTest {
         return ByteBuffer.allocate(8).putLong(number).array();
     }
 
-    private static byte[] randomKey(Random random, int spread) {
+    private static byte[] randomKey(Random random, int alphabetSize) {
         byte[] key = new byte[random.nextInt(3)];
-        for (int i = 0; i < key.length; i++) key[i] = (byte) (random.nextInt(spread) * 11);
+        for (int i = 0; i < key.length; i++) key[i] = (byte) (random.nextInt(alphabetSize) * 11);
         return key;
     }
 
-    private static void assertSame(
-            NavigableMap<byte[], Integer> expected, ByteTree.Walk<Integer> walk) {
+    private static void assertEntries(
+            NavigableMap<byte[], Integer> expected, ByteTree.RangeIterator<Integer> iterator) {
         for (Map.Entry<byte[], Integer> entry : expected.entrySet()) {
-            assertTrue(walk.next());
-            assertArrayEquals(entry.getKey(), walk.key());
-            assertEquals(entry.getValue(), walk.value());
+            assertTrue(iterator.next());
+            assertArrayEquals(entry.getKey(), iterator.key());
+            assertEquals(entry.getValue(), iterator.value());
         }
-        assertFalse(walk.next());
-        assertFalse(walk.next());
+        assertFalse(iterator.next());
+        assertFalse(iterator.next());
     }
 
     @Test
-    void randomUseAgreesWithATreeMap() {
+    void randomOperationsMatchTreeMap() {
         long start = Long.getLong("storage.seed", new Random().nextLong() >>> 16);
         for (long seed = start; seed < start + SEEDS; seed++) {
             try {
-                agreesWithATreeMap(new Random(seed));
+                runRandomOperations(new Random(seed));
             } catch (AssertionError | RuntimeException e) {
                 throw new AssertionError("replay with -Dstorage.seed=" + seed, e);
             }
         }
     }
 
-    private static void agreesWithATreeMap(Random random) {
-        int spread = 1 + random.nextInt(23);
+    private static void runRandomOperations(Random random) {
+        int alphabetSize = 1 + random.nextInt(23);
         TreeMap<byte[], Integer> model = new TreeMap<>(Arrays::compareUnsigned);
         ByteTree<Integer> tree = ByteTree.empty();
         List<ByteTree<Integer>> versions = new ArrayList<>();
@@ -62,50 +62,52 @@ class ByteTreeTest {
         for (int batch = 0; batch < 60; batch++) {
             ByteTree.Editor<Integer> editor = tree.edit();
             // Phases of growing and of shrinking, down to nothing.
-            boolean grows = batch / 15 % 2 == 0;
+            boolean growing = batch / 15 % 2 == 0;
             for (int i = random.nextInt(80); i >= 0; i--) {
-                byte[] key = randomKey(random, spread);
-                boolean put = random.nextInt(10) < (grows ? 8 : 2);
+                byte[] key = randomKey(random, alphabetSize);
+                boolean put = random.nextInt(10) < (growing ? 8 : 2);
                 Integer expected = put ? model.put(key, i) : model.remove(key);
                 assertEquals(expected, put ? editor.put(key, i) : editor.remove(key));
             }
-            tree = editor.tree();
+            tree = editor.build();
             versions.add(tree);
             models.add(new TreeMap<>(model));
         }
-        for (int i = 0; i < versions.size(); i++) matches(models.get(i), versions.get(i), random);
+        for (int i = 0; i < versions.size(); i++) {
+            assertMatches(models.get(i), versions.get(i), random);
+        }
     }
 
-    private static void matches(
+    private static void assertMatches(
             TreeMap<byte[], Integer> model, ByteTree<Integer> tree, Random random) {
         assertEquals(model.size(), tree.size());
-        assertSame(model, tree.walk(null, null, false));
-        assertSame(model.descendingMap(), tree.walk(null, null, true));
+        assertEntries(model, tree.iterator(null, null, false));
+        assertEntries(model.descendingMap(), tree.iterator(null, null, true));
         byte[] a = randomKey(random, 23);
         byte[] b = randomKey(random, 23);
         byte[] from = Arrays.compareUnsigned(a, b) < 0 ? a : b;
         byte[] to = from == a ? b : a;
         NavigableMap<byte[], Integer> range = model.subMap(from, true, to, false);
-        assertSame(range, tree.walk(from, to, false));
-        assertSame(range.descendingMap(), tree.walk(from, to, true));
+        assertEntries(range, tree.iterator(from, to, false));
+        assertEntries(range.descendingMap(), tree.iterator(from, to, true));
         assertEquals(model.get(a), tree.get(a));
     }
 
     @Test
-    void ascendingKeysAndTheirRemovalFromTheLeft() {
+    void removingLowestKeysLeavesEarlierTreeIntact() {
         ByteTree<Long> tree = ByteTree.empty();
         for (long i = 0; i < 20_000; i += 100) {
             ByteTree.Editor<Long> editor = tree.edit();
             for (long j = i; j < i + 100; j++) editor.put(key(j), j);
-            tree = editor.tree();
+            tree = editor.build();
         }
         ByteTree<Long> full = tree;
         ByteTree.Editor<Long> editor = tree.edit();
         for (long i = 0; i < 19_990; i++) assertEquals(i, editor.remove(key(i)));
-        ByteTree<Long> left = editor.tree();
-        assertEquals(10, left.size());
-        assertNull(left.get(key(5)));
-        assertEquals(19_995L, left.get(key(19_995)));
+        ByteTree<Long> remaining = editor.build();
+        assertEquals(10, remaining.size());
+        assertNull(remaining.get(key(5)));
+        assertEquals(19_995L, remaining.get(key(19_995)));
         assertEquals(20_000, full.size());
         assertEquals(5L, full.get(key(5)));
     }

@@ -16,13 +16,14 @@ class ForwardingTest {
     private final List<String> calls = new ArrayList<>();
 
     @Test
-    void everyCallOfALogIsPassedOn() throws ReflectiveOperationException {
-        callAll(RaftLog.class, new ForwardingRaftLog(recorder(RaftLog.class)) {});
+    void forwardsEveryRaftLogMethod() throws ReflectiveOperationException {
+        assertForwardsAllMethods(RaftLog.class, new ForwardingRaftLog(recorder(RaftLog.class)) {});
     }
 
     @Test
-    void everyCallOfAStoreIsPassedOn() throws ReflectiveOperationException {
-        callAll(StateStore.class, new ForwardingStateStore(recorder(StateStore.class)) {});
+    void forwardsEveryStateStoreMethod() throws ReflectiveOperationException {
+        assertForwardsAllMethods(
+                StateStore.class, new ForwardingStateStore(recorder(StateStore.class)) {});
     }
 
     private <T> T recorder(Class<T> type) {
@@ -32,16 +33,17 @@ class ForwardingTest {
                         new Class<?>[] {type},
                         (proxy, method, arguments) -> {
                             calls.add(signature(method));
-                            return nothing(method.getReturnType());
+                            return defaultValue(method.getReturnType());
                         }));
     }
 
-    private void callAll(Class<?> type, Object wrapper) throws ReflectiveOperationException {
+    private void assertForwardsAllMethods(Class<?> type, Object wrapper)
+            throws ReflectiveOperationException {
         for (Method method : type.getMethods()) {
             calls.clear();
             Object[] arguments =
                     Arrays.stream(method.getParameterTypes())
-                            .map(ForwardingTest::nothing)
+                            .map(ForwardingTest::defaultValue)
                             .toArray();
             method.invoke(wrapper, arguments);
             assertEquals(List.of(signature(method)), calls);
@@ -53,7 +55,7 @@ class ForwardingTest {
     }
 
     /** 0, false or null. */
-    private static Object nothing(Class<?> type) {
+    private static Object defaultValue(Class<?> type) {
         return type == void.class ? null : Array.get(Array.newInstance(type, 1), 0);
     }
 }

@@ -24,13 +24,13 @@ class NioFileIoTest {
 
     @TempDir Path directory;
 
-    private Path file(String content) throws IOException {
+    private Path createFile(String content) throws IOException {
         return Files.writeString(directory.resolve("file"), content);
     }
 
     @Test
-    void readsGoOnInAnInterruptedThread() throws IOException {
-        try (FileIo.Channel channel = io.open(file("hello"), FileIo.Mode.READ)) {
+    void readSucceedsOnInterruptedThread() throws IOException {
+        try (FileIo.Channel channel = io.open(createFile("hello"), FileIo.Mode.READ)) {
             for (int i = 0; i < 3; i++) {
                 Thread.currentThread().interrupt();
                 ByteBuffer target = ByteBuffer.allocate(5);
@@ -42,20 +42,20 @@ class NioFileIoTest {
     }
 
     @Test
-    void writesOfAnInterruptedThreadFail() throws IOException {
-        try (FileIo.Channel channel = io.open(file("hello"), FileIo.Mode.READ_WRITE)) {
+    void writeFailsOnInterruptedThread() throws IOException {
+        try (FileIo.Channel channel = io.open(createFile("hello"), FileIo.Mode.READ_WRITE)) {
             Thread.currentThread().interrupt();
             assertThrows(
                     ClosedByInterruptException.class,
                     () -> channel.write(ByteBuffer.wrap(new byte[3]), 0));
             assertTrue(Thread.interrupted());
-            assertThrows(IOException.class, () -> channel.force(false));
+            assertThrows(IOException.class, () -> channel.sync(false));
         }
     }
 
     @Test
-    void interruptsOfAReaderDoNotTouchTheWriter() throws Exception {
-        try (FileIo.Channel channel = io.open(file("hello"), FileIo.Mode.READ_WRITE)) {
+    void interruptingReaderDoesNotAffectWriter() throws Exception {
+        try (FileIo.Channel channel = io.open(createFile("hello"), FileIo.Mode.READ_WRITE)) {
             AtomicReference<IOException> failure = new AtomicReference<>();
             AtomicBoolean done = new AtomicBoolean();
             CountDownLatch reading = new CountDownLatch(1);
@@ -77,7 +77,7 @@ class NioFileIoTest {
             reader.join();
             if (failure.get() != null) throw failure.get();
             channel.write(ByteBuffer.wrap("there".getBytes()), 0);
-            channel.force(false);
+            channel.sync(false);
             ByteBuffer target = ByteBuffer.allocate(5);
             assertEquals(5, channel.read(target, 0));
             assertArrayEquals("there".getBytes(), target.array());
@@ -85,17 +85,17 @@ class NioFileIoTest {
     }
 
     @Test
-    void createNewRefusesAFileThatIsThere() throws IOException {
-        Path path = file("x");
+    void createNewRejectsExistingFile() throws IOException {
+        Path path = createFile("x");
         assertThrows(FileAlreadyExistsException.class, () -> io.open(path, FileIo.Mode.CREATE_NEW));
     }
 
     @Test
-    void preallocationWritesZerosBehindTheEnd() throws IOException {
-        Path path = file("abc");
+    void preallocateExtendsFileWithZeros() throws IOException {
+        Path path = createFile("abc");
         try (FileIo.Channel channel = io.open(path, FileIo.Mode.READ_WRITE)) {
             channel.preallocate(3_000_000);
-            channel.force(true);
+            channel.sync(true);
             assertEquals(3_000_000, channel.size());
         }
         byte[] bytes = Files.readAllBytes(path);
@@ -104,43 +104,45 @@ class NioFileIoTest {
     }
 
     @Test
-    void whatTheDiskCannotHoldIsNotBegun() throws IOException {
-        try (FileIo.Channel channel = io.open(file("abc"), FileIo.Mode.READ_WRITE)) {
-            assertThrows(FileIo.OutOfSpace.class, () -> channel.preallocate(1L << 60));
+    void preallocateFailsEarlyWhenSpaceIsInsufficient() throws IOException {
+        try (FileIo.Channel channel = io.open(createFile("abc"), FileIo.Mode.READ_WRITE)) {
+            assertThrows(FileIo.DiskFullException.class, () -> channel.preallocate(1L << 60));
             assertEquals(3, channel.size());
         }
     }
 
     @Test
-    void namesAreListedInOrderAfterRenameAndDelete() throws IOException {
+    void listIsSortedAfterRenameAndDelete() throws IOException {
         for (String name : List.of("b", "a", "c")) {
             io.open(directory.resolve(name), FileIo.Mode.CREATE_NEW).close();
         }
         io.rename(directory.resolve("a"), directory.resolve("c"));
         io.delete(directory.resolve("b"));
         io.createDirectory(directory.resolve("d"));
-        io.forceDirectory(directory);
+        io.syncDirectory(directory);
         assertEquals(List.of(directory.resolve("c"), directory.resolve("d")), io.list(directory));
         assertTrue(io.exists(directory.resolve("c")));
     }
 
     @Test
-    void aLockIsHeldAgainstThisProcessTooUntilItIsClosed() throws Exception {
+    void lockExcludesSameProcessUntilClosed() throws Exception {
         Path path = directory.resolve("LOCK");
         AutoCloseable lock = io.lock(path);
-        StorageException.Locked refused =
-                assertThrows(StorageException.Locked.class, () -> io.lock(path));
-        assertTrue(refused.getMessage().contains(directory.toString()));
+        StorageException.LockedException exception =
+                assertThrows(StorageException.LockedException.class, () -> io.lock(path));
+        assertTrue(exception.getMessage().contains(directory.toString()));
         lock.close();
         io.lock(path).close();
     }
 
     @Test
-    void aFullDiskHasATypeOfItsOwn() throws IOException {
+    void writeToFullDiskThrowsDiskFullException() throws IOException {
         Path full = Path.of("/dev/full");
         org.junit.jupiter.api.Assumptions.assumeTrue(Files.exists(full));
         try (FileIo.Channel channel = io.open(full, FileIo.Mode.READ_WRITE)) {
-            assertThrows(FileIo.OutOfSpace.class, () -> channel.write(ByteBuffer.allocate(10), 0));
+            assertThrows(
+                    FileIo.DiskFullException.class,
+                    () -> channel.write(ByteBuffer.allocate(10), 0));
         }
     }
 }

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
  * <ul>
  *   <li>{@link #send} never blocks and never throws, whatever the peer does: raft's thread calls
  *       it. Raft copes with messages that are lost, doubled or out of order, so a transport drops
- *       what it cannot deliver soon, and says so by {@link TransportHandler#unreachable}.
+ *       what it cannot deliver soon, and says so by {@link TransportHandler#onUnreachable}.
  *   <li>What arrives is what was sent, whole and unchanged, by a member of the same cluster.
  *   <li>Memory is bounded for each peer. A peer that hangs costs nobody else anything.
  *   <li>A peer that cannot be reached is tried again and again, with growing pauses of a bounded
@@ -28,14 +28,14 @@ import java.util.concurrent.CompletableFuture;
 @Stable(since = "1.0")
 public interface Transport extends AutoCloseable {
     /** Begins to connect to a peer; for one that is known, from its new URLs on. */
-    void put(Peer peer);
+    void putPeer(Peer peer);
 
     /** Drops a peer and all that was on its way to it. Unknown ids are ignored. */
-    void remove(long memberId);
+    void removePeer(long memberId);
 
     /**
      * Hands a message over for delivery, at most once and not for sure. To an id that was not
-     * {@link #put} it goes nowhere. The array belongs to the transport from now on.
+     * {@link #putPeer} it goes nowhere. The array belongs to the transport from now on.
      */
     void send(long to, byte[] message);
 
@@ -61,7 +61,7 @@ public interface Transport extends AutoCloseable {
     /** {@link System#nanoTime} since when messages get through to a peer; empty when none do. */
     OptionalLong connectedSince(long memberId);
 
-    /** Where peers are accepted, in the order of {@link TransportEnv#listen()}. */
+    /** Where peers are accepted, in the order of {@link TransportEnv#listenAddresses()}. */
     List<InetSocketAddress> addresses();
 
     /**

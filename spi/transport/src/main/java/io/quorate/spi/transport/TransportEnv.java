@@ -23,26 +23,27 @@ public interface TransportEnv {
     String version();
 
     /** Addresses to bind; port 0 lets the system choose. */
-    List<InetSocketAddress> listen();
+    List<InetSocketAddress> listenAddresses();
 
     /**
      * Sockets of the file system to bind as well: {@code unix://PATH}, or {@code unixs://PATH} for
-     * TLS. Empty unless the provider is {@linkplain TransportProvider#overUnixSockets able to}.
+     * TLS. Empty unless the provider is {@linkplain TransportProvider#supportsUnixSockets able to}.
      */
-    default List<String> listenUnix() {
+    default List<String> unixListenUrls() {
         return List.of();
     }
 
     /**
-     * Whether other sockets may be bound to the ports of {@link #listen()} while these are ({@code
-     * SO_REUSEPORT}).
+     * Whether other sockets may be bound to the ports of {@link #listenAddresses()} while these are
+     * ({@code SO_REUSEPORT}).
      */
     default boolean reusePort() {
         return false;
     }
 
     /**
-     * Whether one of {@link #listen()} takes TLS alone; the others take plain connections alone.
+     * Whether one of {@link #listenAddresses()} takes TLS alone; the others take plain connections
+     * alone.
      *
      * @param index its place in the list
      */
@@ -60,7 +61,7 @@ public interface TransportEnv {
     TransportMetrics metrics();
 
     /** Takes connections that speak HTTP, on transports that do not; empty to close them. */
-    default Optional<HttpFallback> http() {
+    default Optional<HttpFallback> httpFallback() {
         return Optional.empty();
     }
 }

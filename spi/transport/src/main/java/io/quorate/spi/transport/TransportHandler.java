@@ -9,7 +9,8 @@ import java.util.Optional;
 
 /**
  * What a transport tells the member. Called by threads of the transport, several at a time, and
- * {@link #unreachable} also from inside {@link Transport#send}. No method may close the transport.
+ * {@link #onUnreachable} also from inside {@link Transport#send}. No method may close the
+ * transport.
  */
 @Stable(since = "1.0")
 public interface TransportHandler {
@@ -20,17 +21,17 @@ public interface TransportHandler {
      *
      * @return why not, or empty
      */
-    Optional<Refusal> admit(Peer from);
+    Optional<RejectionReason> admit(Peer from);
 
     /** A message came. Must return soon. */
-    void received(long from, byte[] message);
+    void onMessage(long from, byte[] message);
 
     /**
-     * As {@link #received} for each in turn. A transport may tell of messages that came together
+     * As {@link #onMessage} for each in turn. A transport may tell of messages that came together
      * this way, and the member then answers them together. The list stays the caller's.
      */
-    default void receivedAll(long from, List<byte[]> messages) {
-        for (byte[] message : messages) received(from, message);
+    default void onMessages(long from, List<byte[]> messages) {
+        for (byte[] message : messages) onMessage(from, message);
     }
 
     /**
@@ -41,10 +42,10 @@ public interface TransportHandler {
      *     sender gave up or went away, so that the end of the stream is never an accident
      * @throws IOException when the snapshot cannot be taken; the sender is told why
      */
-    void snapshot(long from, byte[] header, InputStream body) throws IOException;
+    void onSnapshot(long from, byte[] header, InputStream body) throws IOException;
 
     /** Messages to this peer were dropped since the last call. */
-    void unreachable(long to);
+    void onUnreachable(long to);
 
     /**
      * A peer refuses this member, or this member a peer. Called for each attempt.
@@ -53,5 +54,5 @@ public interface TransportHandler {
      * @param reason what kind
      * @param explanation a sentence for the log, with the next step
      */
-    void refused(long memberId, Refusal reason, String explanation);
+    void onRejected(long memberId, RejectionReason reason, String explanation);
 }

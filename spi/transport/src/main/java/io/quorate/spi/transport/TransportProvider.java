@@ -23,10 +23,10 @@ public interface TransportProvider extends Plugin {
     }
 
     /**
-     * Whether it binds {@link TransportEnv#listenUnix()} and reaches peers at such URLs. If not,
-     * the server refuses to start with them.
+     * Whether it binds {@link TransportEnv#unixListenUrls()} and reaches peers at such URLs. If
+     * not, the server refuses to start with them.
      */
-    default boolean overUnixSockets() {
+    default boolean supportsUnixSockets() {
         return false;
     }
 
@@ -35,13 +35,14 @@ public interface TransportProvider extends Plugin {
      * understand: the body of a snapshot, for one, is a database file of etcd. Messages and the
      * headers of snapshots are etcd's {@code raftpb.Message} in any case.
      */
-    default boolean reachesEtcd() {
+    default boolean supportsEtcdPeers() {
         return false;
     }
 
     /**
-     * Binds the addresses of {@link TransportEnv#listen()} and starts to accept. What comes in may
-     * reach the handler before this returns. Nothing is bound or running when it throws.
+     * Binds the addresses of {@link TransportEnv#listenAddresses()} and starts to accept. What
+     * comes in may reach the handler before this returns. Nothing is bound or running when it
+     * throws.
      *
      * @throws TransportException for an address that cannot be bound
      * @throws IllegalArgumentException for a setting that is refused

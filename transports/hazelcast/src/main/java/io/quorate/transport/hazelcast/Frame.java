@@ -16,7 +16,7 @@ import java.nio.charset.StandardCharsets;
  * @param to positive for the end that connected
  */
 record Frame(long to, Kind kind, ByteBuffer content) {
-    private static final int HEAD_BYTES = Long.BYTES + 1;
+    private static final int HEADER_BYTES = Long.BYTES + 1;
     private static final Kind[] KINDS = Kind.values();
 
     /** What a frame is for. The order is the number in the bytes. */
@@ -35,14 +35,14 @@ record Frame(long to, Kind kind, ByteBuffer content) {
 
     static Frame parse(byte[] bytes) throws IOException {
         ByteBuffer buffer = ByteBuffer.wrap(bytes);
-        if (bytes.length < HEAD_BYTES
+        if (bytes.length < HEADER_BYTES
                 || bytes[Long.BYTES] < 0
                 || bytes[Long.BYTES] >= KINDS.length) {
             throw new IOException("somebody else publishes on this topic");
         }
         Frame frame = new Frame(buffer.getLong(), KINDS[buffer.get()], buffer);
-        boolean numbered = frame.kind == Kind.DATA || frame.kind == Kind.READ;
-        if (numbered && buffer.remaining() < Integer.BYTES) {
+        boolean hasInt = frame.kind == Kind.DATA || frame.kind == Kind.READ;
+        if (hasInt && buffer.remaining() < Integer.BYTES) {
             throw new IOException("truncated " + frame.kind + " frame");
         }
         return frame;
@@ -53,26 +53,26 @@ record Frame(long to, Kind kind, ByteBuffer content) {
     }
 
     static byte[] closed(long to) {
-        return head(to, Kind.CLOSED, 0).array();
+        return header(to, Kind.CLOSED, 0).array();
     }
 
     static byte[] of(long to, Kind kind, String text) {
         byte[] content = text.getBytes(StandardCharsets.UTF_8);
-        return head(to, kind, content.length).put(content).array();
+        return header(to, kind, content.length).put(content).array();
     }
 
     static byte[] read(long to, int count) {
-        return head(to, Kind.READ, Integer.BYTES).putInt(count).array();
+        return header(to, Kind.READ, Integer.BYTES).putInt(count).array();
     }
 
-    static byte[] data(long to, int number, byte[] bytes, int offset, int length) {
-        return head(to, Kind.DATA, Integer.BYTES + length)
-                .putInt(number)
+    static byte[] data(long to, int sequence, byte[] bytes, int offset, int length) {
+        return header(to, Kind.DATA, Integer.BYTES + length)
+                .putInt(sequence)
                 .put(bytes, offset, length)
                 .array();
     }
 
-    private static ByteBuffer head(long to, Kind kind, int length) {
-        return ByteBuffer.allocate(HEAD_BYTES + length).putLong(to).put((byte) kind.ordinal());
+    private static ByteBuffer header(long to, Kind kind, int length) {
+        return ByteBuffer.allocate(HEADER_BYTES + length).putLong(to).put((byte) kind.ordinal());
     }
 }

@@ -8,9 +8,9 @@ import com.hazelcast.config.NetworkConfig;
 import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
 
-import io.quorate.api.text.BadValue;
-import io.quorate.api.text.HostLookup;
-import io.quorate.api.text.MemberUrl;
+import io.quorate.api.common.HostLookup;
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.MemberUrl;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.TransportException;
 
@@ -29,15 +29,14 @@ import java.util.stream.Stream;
  */
 record HazelcastSettings(String listen, List<String> members, String clusterName) {
     static HazelcastSettings of(Settings settings) {
-        String listen = settings.text("listen", "").strip();
-        String members = settings.text("members", "");
-        String name = settings.text("cluster-name", "quorate");
+        String listen = settings.getString("listen", "").strip();
+        String members = settings.getString("members", "");
+        String name = settings.getString("cluster-name", "quorate");
         if (listen.isEmpty() || members.isBlank()) {
             throw new IllegalArgumentException(
                     "the transport \"hazelcast\" needs two addresses: --transport-setting"
-                            + " hazelcast.listen=10.0.0.1:5701 for this member, and"
-                            + " --transport-setting hazelcast.members=10.0.0.1:5701,10.0.0.2:5701,10.0.0.3:5701"
-                            + " for all");
+                            + " hazelcast.listen=10.0.0.1:5701 for this member, and --transport-setting"
+                            + " hazelcast.members=10.0.0.1:5701,10.0.0.2:5701,10.0.0.3:5701 for all");
         }
         List<String> all = Stream.of(members.strip().split("\\s*,\\s*")).toList();
         all.forEach(HazelcastSettings::parse);
@@ -49,7 +48,7 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
         try {
             MemberUrl parsed = MemberUrl.parse("http://" + address);
             if (!parsed.host().isEmpty() && parsed.port() > 0) return parsed;
-        } catch (BadValue e) {
+        } catch (InvalidValueException e) {
             // Told below, as a text without a port is.
         }
         throw new IllegalArgumentException(
@@ -103,20 +102,20 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
                 .setJavaSerializationFilterConfig(
                         new JavaSerializationFilterConfig()
                                 .setWhitelist(new ClassFilter().addPrefixes("com.hazelcast.")));
-        network(config);
+        configureNetwork(config);
         return config;
     }
 
     /** One address to listen at, and those to look for others; nothing else. */
-    private void network(Config config) {
-        MemberUrl own = parse(listen);
-        InetAddress host = resolve(own);
+    private void configureNetwork(Config config) {
+        MemberUrl listenUrl = parse(listen);
+        InetAddress host = resolve(listenUrl);
         if (host instanceof Inet6Address) {
             config.setProperty("hazelcast.prefer.ipv4.stack", "false");
         }
         config.setProperty("hazelcast.socket.bind.any", "false");
         NetworkConfig network =
-                config.getNetworkConfig().setPort(own.port()).setPortAutoIncrement(false);
+                config.getNetworkConfig().setPort(listenUrl.port()).setPortAutoIncrement(false);
         network.getInterfaces().setEnabled(true).addInterface(host.getHostAddress());
         JoinConfig join = network.getJoin();
         // It starts multicast by itself although that is disabled.
@@ -125,16 +124,16 @@ record HazelcastSettings(String listen, List<String> members, String clusterName
         join.getTcpIpConfig().setEnabled(true).setMembers(members).setConnectionTimeoutSeconds(2);
     }
 
-    private static InetAddress resolve(MemberUrl own) {
+    private static InetAddress resolve(MemberUrl listenUrl) {
         try {
-            InetAddress host = HostLookup.addresses(own.host()).getFirst();
+            InetAddress host = HostLookup.addresses(listenUrl.host()).getFirst();
             if (!host.isAnyLocalAddress()) return host;
         } catch (UnknownHostException e) {
             throw new TransportException(
-                    "hazelcast.listen: the host " + own.host() + " is not known", e);
+                    "hazelcast.listen: the host " + listenUrl.host() + " is not known", e);
         }
         throw new IllegalArgumentException(
                 "hazelcast.listen must be the address that the other members reach, not "
-                        + own.host());
+                        + listenUrl.host());
     }
 }

@@ -2,15 +2,15 @@ package io.quorate.transport.hazelcast;
 
 import com.hazelcast.core.HazelcastInstance;
 
-import io.quorate.api.text.MemberUrl;
+import io.quorate.api.common.MemberUrl;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportException;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportProvider;
-import io.quorate.transport.link.LinkTransport;
-import io.quorate.transport.link.PeerUrls;
+import io.quorate.transport.common.PeerUrls;
+import io.quorate.transport.common.framed.FramedTransport;
 
 import java.net.InetSocketAddress;
 import java.util.Set;
@@ -23,8 +23,8 @@ public final class HazelcastTransportProvider implements TransportProvider {
 
     /** What members with {@code https} peer URLs are told. */
     static final String NO_TLS =
-            "the transport \"hazelcast\" cannot encrypt: TLS is not in Hazelcast's free edition; use"
-                    + " http in all peer URLs on a network that you trust, or --transport=tcp";
+            "the transport \"hazelcast\" cannot encrypt: TLS is not in Hazelcast's free edition;"
+                    + " use http in all peer URLs on a network that you trust, or --transport=tcp";
 
     @Override
     public String name() {
@@ -48,7 +48,7 @@ public final class HazelcastTransportProvider implements TransportProvider {
 
     @Override
     public Transport open(TransportEnv env, TransportHandler handler) {
-        refuseTls(env);
+        rejectTls(env);
         // One object for both, which refuses in the end what neither has asked for.
         Settings settings = env.settings();
         HazelcastInstance member = HazelcastSettings.of(settings).start();
@@ -57,19 +57,19 @@ public final class HazelcastTransportProvider implements TransportProvider {
 
     /**
      * @param member a running one, which other transports may use too
-     * @param end called once when the transport has ended, or could not begin
+     * @param onClose called once when the transport has ended, or could not begin
      */
     static Transport open(
             TransportEnv env,
             Settings settings,
             TransportHandler handler,
             HazelcastInstance member,
-            Runnable end) {
-        TopicNetwork network = new TopicNetwork(member, end);
+            Runnable onClose) {
+        TopicNetwork network = new TopicNetwork(member, onClose);
         try {
-            refuseTls(env);
-            LinkTransport transport =
-                    LinkTransport.open(env, settings, handler, new TopicCarrier(network));
+            rejectTls(env);
+            FramedTransport transport =
+                    FramedTransport.open(env, settings, handler, new TopicCarrier(network));
             network.accept(addresses(env, transport), transport::accept);
             return transport;
         } catch (RuntimeException e) {
@@ -78,9 +78,10 @@ public final class HazelcastTransportProvider implements TransportProvider {
         }
     }
 
-    private static void refuseTls(TransportEnv env) {
-        boolean listens = IntStream.range(0, env.listen().size()).anyMatch(env::secure);
-        if (listens || PeerUrls.valid(env.self()).stream().anyMatch(MemberUrl::secure)) {
+    private static void rejectTls(TransportEnv env) {
+        boolean listensWithTls =
+                IntStream.range(0, env.listenAddresses().size()).anyMatch(env::secure);
+        if (listensWithTls || PeerUrls.valid(env.self()).stream().anyMatch(MemberUrl::isSecure)) {
             throw new TransportException(NO_TLS, null);
         }
     }
@@ -89,7 +90,7 @@ public final class HazelcastTransportProvider implements TransportProvider {
     private static Set<String> addresses(TransportEnv env, Transport transport) {
         Set<String> addresses = new TreeSet<>();
         for (MemberUrl url : PeerUrls.valid(env.self())) {
-            if (url.local()) continue;
+            if (url.isUnixSocket()) continue;
             addresses.add(TopicNetwork.address(url.host(), url.port()));
         }
         for (InetSocketAddress bound : transport.addresses()) {

@@ -1,9 +1,9 @@
 package io.quorate.transport.hazelcast;
 
-import io.quorate.api.text.MemberUrl;
-import io.quorate.transport.link.Carrier;
-import io.quorate.transport.link.Pipe;
-import io.quorate.transport.link.SocketPipe;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.transport.common.framed.Carrier;
+import io.quorate.transport.common.framed.Pipe;
+import io.quorate.transport.common.framed.SocketPipe;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,7 +15,7 @@ import java.util.List;
 
 /** The frames of a link on connections over topics, behind four bytes that tell them from TCP. */
 final class TopicCarrier implements Carrier {
-    private static final byte[] HEAD = "HZ/1".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] PREFIX = "HZ/1".getBytes(StandardCharsets.US_ASCII);
 
     private final TopicNetwork network;
 
@@ -34,18 +34,18 @@ final class TopicCarrier implements Carrier {
     }
 
     @Override
-    public boolean recognises(byte[] head) {
-        return Arrays.equals(head, HEAD);
+    public boolean matchesPrefix(byte[] head) {
+        return Arrays.equals(head, PREFIX);
     }
 
     @Override
-    public byte[] answerToOthers() {
-        return HEAD.clone();
+    public byte[] mismatchResponse() {
+        return PREFIX.clone();
     }
 
     @Override
     public Socket socket(MemberUrl url) throws IOException {
-        if (url.secure()) {
+        if (url.isSecure()) {
             throw new IOException(HazelcastTransportProvider.NO_TLS);
         }
         return new TopicSocket(network);
@@ -54,14 +54,14 @@ final class TopicCarrier implements Carrier {
     @Override
     public Pipe accept(Socket raw, InputStream in, OutputStream out) throws IOException {
         if (!(raw instanceof TopicSocket)) throw new IOException("not by way of Hazelcast");
-        in.readNBytes(HEAD.length);
+        in.readNBytes(PREFIX.length);
         return new SocketPipe(raw, in, out);
     }
 
     @Override
     public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url)
             throws IOException {
-        out.write(HEAD);
+        out.write(PREFIX);
         return new SocketPipe(raw, in, out);
     }
 

@@ -9,7 +9,7 @@ import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.topic.ITopic;
 import com.hazelcast.topic.Message;
 
-import io.quorate.api.text.IpLiteral;
+import io.quorate.api.common.IpLiteral;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -35,21 +35,22 @@ final class TopicNetwork implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.hazelcast");
 
     private final HazelcastInstance hazelcast;
-    private final Runnable end;
-    private final String own = "quorate/" + UUID.randomUUID();
+    private final Runnable onClose;
+    private final String privateTopic = "quorate/" + UUID.randomUUID();
     private final Map<Long, TopicSocket> sockets = new ConcurrentHashMap<>();
-    private final Map<ITopic<byte[]>, UUID> listening = new ConcurrentHashMap<>();
-    private final UUID membership;
+    private final Map<ITopic<byte[]>, UUID> subscriptions = new ConcurrentHashMap<>();
+    private final UUID membershipListenerId;
     private final AtomicBoolean closed = new AtomicBoolean();
 
     /**
-     * @param end called when the network has closed
+     * @param onClose called when the network has closed
      */
-    TopicNetwork(HazelcastInstance hazelcast, Runnable end) {
+    TopicNetwork(HazelcastInstance hazelcast, Runnable onClose) {
         this.hazelcast = hazelcast;
-        this.end = end;
-        this.membership = hazelcast.getCluster().addMembershipListener(new Departures());
-        listen(own, message -> handle(message, socket -> {}));
+        this.onClose = onClose;
+        this.membershipListenerId =
+                hazelcast.getCluster().addMembershipListener(new MemberRemovalListener());
+        listen(privateTopic, message -> handle(message, socket -> {}));
     }
 
     /** An address in the one form that both sides call it by. */
@@ -72,14 +73,14 @@ final class TopicNetwork implements AutoCloseable {
 
     private void listen(String name, Consumer<Message<byte[]>> listener) {
         ITopic<byte[]> topic = hazelcast.getTopic(name);
-        listening.put(topic, topic.addMessageListener(listener::accept));
+        subscriptions.put(topic, topic.addMessageListener(listener::accept));
     }
 
     /** Begins a connection; the answer goes to the socket. */
     long open(TopicSocket socket, String address) throws IOException {
         long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
         sockets.put(id, socket);
-        publish("quorate/" + address, Frame.of(-id, Frame.Kind.OPEN, own));
+        publish("quorate/" + address, Frame.of(-id, Frame.Kind.OPEN, privateTopic));
         return id;
     }
 
@@ -117,10 +118,10 @@ final class TopicNetwork implements AutoCloseable {
     }
 
     private void opened(Frame frame, Member from, Consumer<Socket> acceptor) throws IOException {
-        String answers = frame.text();
-        TopicSocket socket = new TopicSocket(this, frame.to(), answers, from);
+        String replyTopic = frame.text();
+        TopicSocket socket = new TopicSocket(this, frame.to(), replyTopic, from);
         sockets.put(frame.to(), socket);
-        publish(answers, Frame.of(-frame.to(), Frame.Kind.OPENED, own));
+        publish(replyTopic, Frame.of(-frame.to(), Frame.Kind.OPENED, privateTopic));
         acceptor.accept(socket);
     }
 
@@ -131,23 +132,23 @@ final class TopicNetwork implements AutoCloseable {
         List<TopicSocket> open = new ArrayList<>(sockets.values());
         open.forEach(TopicSocket::close);
         try {
-            listening.forEach(ITopic::removeMessageListener);
-            hazelcast.getCluster().removeMembershipListener(membership);
+            subscriptions.forEach(ITopic::removeMessageListener);
+            hazelcast.getCluster().removeMembershipListener(membershipListenerId);
         } catch (RuntimeException e) {
             LOG.log(WARNING, "Hazelcast ended before the transport: " + e.getMessage());
         }
-        end.run();
+        onClose.run();
     }
 
     /** Ends the connections with members that are no longer there. */
-    private final class Departures implements MembershipListener {
+    private final class MemberRemovalListener implements MembershipListener {
         @Override
         public void memberAdded(MembershipEvent event) {}
 
         @Override
         public void memberRemoved(MembershipEvent event) {
-            UUID gone = event.getMember().getUuid();
-            sockets.values().forEach(socket -> socket.left(gone));
+            UUID removedMember = event.getMember().getUuid();
+            sockets.values().forEach(socket -> socket.onMemberLeft(removedMember));
         }
     }
 }

@@ -35,18 +35,18 @@ final class TopicSocket extends Socket {
     private final OutputStream out = new Out();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
-    private final Deque<ByteBuffer> arrived = new ArrayDeque<>();
+    private final Deque<ByteBuffer> receiveBuffer = new ArrayDeque<>();
     private long id;
     private String topic;
-    private UUID other;
+    private UUID peerUuid;
     private SocketAddress remote;
     private int timeoutMillis;
-    private int sent;
-    private int received;
-    private int onTheWay;
-    private int notTold;
-    private boolean ended;
-    private String broken;
+    private int nextSendSequence;
+    private int nextReceiveSequence;
+    private int unacknowledgedBytes;
+    private int uncreditedBytes;
+    private boolean peerClosed;
+    private String failure;
     private volatile boolean closed;
 
     /** An end that will connect. */
@@ -63,7 +63,7 @@ final class TopicSocket extends Socket {
         this.network = network;
         this.id = id;
         this.topic = topic;
-        this.other = from.getUuid();
+        this.peerUuid = from.getUuid();
         this.remote = from.getSocketAddress();
     }
 
@@ -75,8 +75,10 @@ final class TopicSocket extends Socket {
         try {
             remote = address;
             id = network.open(this, name);
-            long left = TimeUnit.MILLISECONDS.toNanos(millis);
-            while (topic == null && !closed && left > 0) left = await(left);
+            long remainingNanos = TimeUnit.MILLISECONDS.toNanos(millis);
+            while (topic == null && !closed && remainingNanos > 0) {
+                remainingNanos = await(remainingNanos);
+            }
             if (closed) throw new SocketException("Socket closed");
             if (topic != null) return;
         } finally {
@@ -98,14 +100,16 @@ final class TopicSocket extends Socket {
                     // Of two that call themselves by one name, the first.
                     if (topic != null) return;
                     topic = frame.text();
-                    other = from.getUuid();
+                    peerUuid = from.getUuid();
                 }
                 case DATA -> {
-                    if (frame.content().getInt() != received++) broken = "a frame was lost";
-                    arrived.add(frame.content());
+                    if (frame.content().getInt() != nextReceiveSequence++) {
+                        failure = "a frame was lost";
+                    }
+                    receiveBuffer.add(frame.content());
                 }
-                case READ -> onTheWay -= frame.content().getInt();
-                case CLOSED -> ended = true;
+                case READ -> unacknowledgedBytes -= frame.content().getInt();
+                case CLOSED -> peerClosed = true;
                 case OPEN -> throw new AssertionError("for the network");
             }
             changed.signalAll();
@@ -115,11 +119,11 @@ final class TopicSocket extends Socket {
     }
 
     /** Breaks the connection if it goes to this member of the Hazelcast cluster. */
-    void left(UUID member) {
+    void onMemberLeft(UUID member) {
         lock.lock();
         try {
-            if (!member.equals(other)) return;
-            broken = "the other member has left the Hazelcast cluster";
+            if (!member.equals(peerUuid)) return;
+            failure = "the other member has left the Hazelcast cluster";
             changed.signalAll();
         } finally {
             lock.unlock();
@@ -136,9 +140,9 @@ final class TopicSocket extends Socket {
     }
 
     /** With the lock held. */
-    private void check() throws IOException {
+    private void requireOpen() throws IOException {
         if (closed) throw new SocketException("Socket closed");
-        if (broken != null) throw new SocketException(broken);
+        if (failure != null) throw new SocketException(failure);
     }
 
     @Override
@@ -147,7 +151,7 @@ final class TopicSocket extends Socket {
         try {
             if (closed) return;
             closed = true;
-            arrived.clear();
+            receiveBuffer.clear();
             changed.signalAll();
         } finally {
             lock.unlock();
@@ -197,60 +201,60 @@ final class TopicSocket extends Socket {
 
     private int read(byte[] target, int offset, int length) throws IOException {
         int count;
-        int toTell = 0;
+        int credit = 0;
         lock.lock();
         try {
-            long left =
+            long remainingNanos =
                     timeoutMillis == 0
                             ? Long.MAX_VALUE
                             : TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-            check();
-            while (arrived.isEmpty() && !ended) {
-                if (left <= 0) throw new SocketTimeoutException("Read timed out");
-                left = await(left);
-                check();
+            requireOpen();
+            while (receiveBuffer.isEmpty() && !peerClosed) {
+                if (remainingNanos <= 0) throw new SocketTimeoutException("Read timed out");
+                remainingNanos = await(remainingNanos);
+                requireOpen();
             }
-            if (arrived.isEmpty()) return -1;
-            ByteBuffer first = arrived.getFirst();
+            if (receiveBuffer.isEmpty()) return -1;
+            ByteBuffer first = receiveBuffer.getFirst();
             count = Math.min(length, first.remaining());
             first.get(target, offset, count);
-            if (!first.hasRemaining()) arrived.removeFirst();
-            notTold += count;
-            if (notTold >= WINDOW_BYTES / 4) {
-                toTell = notTold;
-                notTold = 0;
+            if (!first.hasRemaining()) receiveBuffer.removeFirst();
+            uncreditedBytes += count;
+            if (uncreditedBytes >= WINDOW_BYTES / 4) {
+                credit = uncreditedBytes;
+                uncreditedBytes = 0;
             }
         } finally {
             lock.unlock();
         }
-        if (toTell > 0) network.publish(topic, Frame.read(-id, toTell));
+        if (credit > 0) network.publish(topic, Frame.read(-id, credit));
         return count;
     }
 
     /** One thread at a time writes, so frames leave in the order of their numbers. */
     private void write(byte[] bytes, int offset, int length) throws IOException {
-        int number;
+        int sequence;
         lock.lock();
         try {
-            check();
-            while (onTheWay + length > WINDOW_BYTES && !ended) {
+            requireOpen();
+            while (unacknowledgedBytes + length > WINDOW_BYTES && !peerClosed) {
                 await(Long.MAX_VALUE);
-                check();
+                requireOpen();
             }
-            if (ended) throw new SocketException("the other end has closed the connection");
-            onTheWay += length;
-            number = sent++;
+            if (peerClosed) throw new SocketException("the other end has closed the connection");
+            unacknowledgedBytes += length;
+            sequence = nextSendSequence++;
         } finally {
             lock.unlock();
         }
-        network.publish(topic, Frame.data(-id, number, bytes, offset, length));
+        network.publish(topic, Frame.data(-id, sequence, bytes, offset, length));
     }
 
     private final class In extends InputStream {
         @Override
         public int read() throws IOException {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+            byte[] single = new byte[1];
+            return read(single, 0, 1) < 0 ? -1 : single[0] & 0xff;
         }
 
         @Override
@@ -272,9 +276,9 @@ final class TopicSocket extends Socket {
 
         @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
-            for (int at = 0; at < length; at += FRAME_BYTES) {
-                int part = Math.min(FRAME_BYTES, length - at);
-                TopicSocket.this.write(bytes, offset + at, part);
+            for (int position = 0; position < length; position += FRAME_BYTES) {
+                int count = Math.min(FRAME_BYTES, length - position);
+                TopicSocket.this.write(bytes, offset + position, count);
             }
         }
 

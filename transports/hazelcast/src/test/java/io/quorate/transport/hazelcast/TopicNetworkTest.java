@@ -39,31 +39,31 @@ import java.util.stream.Stream;
 @Timeout(60)
 class TopicNetworkTest {
     private final BlockingQueue<Socket> accepted = new LinkedBlockingQueue<>();
-    private TopicNetwork one;
-    private TopicNetwork two;
+    private TopicNetwork client;
+    private TopicNetwork server;
 
     @BeforeEach
     void open() {
-        one = new TopicNetwork(Pair.ONE, () -> {});
-        two = new TopicNetwork(Pair.TWO, () -> {});
-        two.accept(List.of("10.9.9.9:2380"), accepted::add);
+        client = new TopicNetwork(SharedHazelcastCluster.FIRST, () -> {});
+        server = new TopicNetwork(SharedHazelcastCluster.SECOND, () -> {});
+        server.accept(List.of("10.9.9.9:2380"), accepted::add);
     }
 
     @AfterEach
     void close() {
-        one.close();
-        two.close();
+        client.close();
+        server.close();
     }
 
     private Socket connect() throws IOException {
-        Socket socket = new TopicSocket(one);
+        Socket socket = new TopicSocket(client);
         socket.connect(InetSocketAddress.createUnresolved("10.9.9.9", 2380), 10_000);
         return socket;
     }
 
     /** A topic would take all of it, and the memory of the reader with it. */
     @Test
-    void writerWaitsForAReaderThatHangs() throws Exception {
+    void writerBlocksWhenWindowIsFull() throws Exception {
         Socket writer = connect();
         Socket reader = accepted.take();
         byte[] bytes = new byte[3 * TopicSocket.WINDOW_BYTES];
@@ -74,8 +74,10 @@ class TopicNetworkTest {
                 Thread.ofPlatform()
                         .start(() -> {
                             try {
-                                for (int at = 0; at < bytes.length; at += 1 << 16) {
-                                    writer.getOutputStream().write(bytes, at, 1 << 16);
+                                for (int position = 0;
+                                        position < bytes.length;
+                                        position += 1 << 16) {
+                                    writer.getOutputStream().write(bytes, position, 1 << 16);
                                     written.addAndGet(1 << 16);
                                 }
                                 writer.close();
@@ -96,41 +98,41 @@ class TopicNetworkTest {
     }
 
     @Test
-    void aCloseEndsAWriteThatHangs() throws Exception {
+    void closeUnblocksWriter() throws Exception {
         Socket writer = connect();
         accepted.take();
-        CompletableFuture<Void> cut = new CompletableFuture<>();
+        CompletableFuture<Void> aborted = new CompletableFuture<>();
         Thread.ofPlatform()
                 .start(() -> {
                     try {
                         while (true) writer.getOutputStream().write(new byte[1 << 20]);
                     } catch (IOException e) {
-                        cut.complete(null);
+                        aborted.complete(null);
                     }
                 });
         writer.close();
-        cut.join();
+        aborted.join();
     }
 
     @Test
-    void onlyNamedAddressesAreListenedAt() throws IOException {
+    void listensOnlyOnConfiguredAddresses() throws IOException {
         Path net = Path.of("/proc/self/net");
         assumeTrue(Files.isDirectory(net));
         connect().close();
-        Set<String> wanted =
-                Pair.PORTS.stream()
+        Set<String> expected =
+                SharedHazelcastCluster.PORTS.stream()
                         .map("tcp %04X"::formatted)
                         .collect(Collectors.toCollection(TreeSet::new));
-        assertEquals(wanted, listening(net));
+        assertEquals(expected, listening(net));
     }
 
     /** {@code tcp PORT} and {@code udp PORT} of this process, in hexadecimal digits. */
     private static Set<String> listening(Path net) throws IOException {
-        Set<String> own = new TreeSet<>();
+        Set<String> socketInodes = new TreeSet<>();
         try (Stream<Path> files = Files.list(Path.of("/proc/self/fd"))) {
             for (Path file : files.toList()) {
                 if (!Files.isSymbolicLink(file)) continue;
-                own.add(Files.readSymbolicLink(file).toString().replaceAll("\\D", ""));
+                socketInodes.add(Files.readSymbolicLink(file).toString().replaceAll("\\D", ""));
             }
         }
         Set<String> found = new TreeSet<>();
@@ -138,53 +140,55 @@ class TopicNetworkTest {
             for (String line : Files.readAllLines(net.resolve(table))) {
                 String[] fields = line.strip().split("\\s+");
                 boolean listens = table.startsWith("udp") || fields[3].equals("0A");
-                if (!listens || !own.contains(fields[9])) continue;
+                if (!listens || !socketInodes.contains(fields[9])) continue;
                 found.add(table.substring(0, 3) + " " + fields[1].replaceAll(".*:", ""));
             }
         }
         return found;
     }
 
-    record Parcel(int value) implements Serializable {}
+    record Payload(int value) implements Serializable {}
 
     @Test
-    void nothingButBytesBecomesAnObject() throws Exception {
-        BlockingQueue<Exception> refused = new LinkedBlockingQueue<>();
-        Pair.TWO
-                .<Parcel>getTopic("parcels")
+    void rejectsJavaDeserialization() throws Exception {
+        BlockingQueue<Exception> rejected = new LinkedBlockingQueue<>();
+        SharedHazelcastCluster.SECOND
+                .<Payload>getTopic("parcels")
                 .addMessageListener(message -> {
                     try {
                         message.getMessageObject();
-                        refused.add(new Exception("it became an object"));
+                        rejected.add(new Exception("it became an object"));
                     } catch (HazelcastSerializationException e) {
-                        refused.add(e);
+                        rejected.add(e);
                     }
                 });
-        Pair.ONE.<Parcel>getTopic("parcels").publish(new Parcel(1));
-        assertInstanceOf(HazelcastSerializationException.class, refused.take());
+        SharedHazelcastCluster.FIRST.<Payload>getTopic("parcels").publish(new Payload(1));
+        assertInstanceOf(HazelcastSerializationException.class, rejected.take());
     }
 
     /** Data of a map has nowhere to go where no member has partitions. */
     @Test
-    void membersHoldNoState() {
-        assertTrue(Pair.ONE.getCluster().getMembers().stream().allMatch(m -> m.isLiteMember()));
-        assertEquals(2, Pair.ONE.getCluster().getMembers().size());
+    void allMembersAreLiteMembers() {
+        assertTrue(
+                SharedHazelcastCluster.FIRST.getCluster().getMembers().stream()
+                        .allMatch(m -> m.isLiteMember()));
+        assertEquals(2, SharedHazelcastCluster.FIRST.getCluster().getMembers().size());
     }
 
     @Test
-    void missingAndWrongAddressesAreExplained() {
+    void reportsMissingAndInvalidAddresses() {
         for (Map<String, String> settings :
                 List.of(
                         Map.<String, String>of(),
                         Map.of("listen", "10.0.0.1:5701"),
                         Map.of("listen", "10.0.0.1", "members", "10.0.0.1:5701"),
                         Map.of("listen", "10.0.0.1:5701", "members", "10.0.0.1:5701,b"))) {
-            IllegalArgumentException refused =
+            IllegalArgumentException rejected =
                     assertThrows(
                             IllegalArgumentException.class,
                             () -> HazelcastSettings.of(new Settings("transport", settings)));
-            assertTrue(refused.getMessage().contains("hazelcast.members"), refused.getMessage());
-            assertTrue(refused.getMessage().contains("10.0.0.1:5701"), refused.getMessage());
+            assertTrue(rejected.getMessage().contains("hazelcast.members"), rejected.getMessage());
+            assertTrue(rejected.getMessage().contains("10.0.0.1:5701"), rejected.getMessage());
         }
     }
 }

@@ -10,16 +10,16 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import io.quorate.api.grpc.ByteSink;
-import io.quorate.api.grpc.ClientSettings;
-import io.quorate.api.grpc.ConnectionSettings;
-import io.quorate.api.grpc.GrpcClientConnection;
-import io.quorate.api.grpc.GrpcServer;
-import io.quorate.api.grpc.GrpcServerConnection;
-import io.quorate.api.grpc.Traffic;
-import io.quorate.api.text.MemberUrl;
-import io.quorate.transport.link.Carrier;
-import io.quorate.transport.link.Pipe;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.grpc.client.GrpcClientConnection;
+import io.quorate.api.http.grpc.client.GrpcClientSettings;
+import io.quorate.api.http.grpc.server.GrpcServer;
+import io.quorate.api.http.grpc.server.GrpcServerConnection;
+import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.api.http.grpc.server.TrafficListener;
+import io.quorate.api.http.http2.ByteSink;
+import io.quorate.transport.common.framed.Carrier;
+import io.quorate.transport.common.framed.Pipe;
 
 import java.io.EOFException;
 import java.io.IOException;
@@ -37,18 +37,18 @@ import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * The frames of a link inside one HTTP/2 stream: a POST to {@link #PATH} whose request and response
- * go on as long as the connection lives. The connections are those of {@code api/grpc}; each chunk
- * of bytes is a gRPC message there.
+ * go on as long as the connection lives. The connections are those of {@code
+ * api/internal/http-core}; each chunk of bytes is a gRPC message there.
  */
 final class HttpCarrier implements Carrier {
     private static final String SERVICE = "quorate.v1.Peer";
     private static final String PATH = SERVICE + "/Connect";
-    private static final byte[] HEAD = "PRI ".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] PREFACE_PREFIX = "PRI ".getBytes(StandardCharsets.US_ASCII);
 
     /** RFC 9113 §4.1, §6.5: what a server says first is a SETTINGS frame of stream 0. */
-    private static final int FRAME_HEAD_BYTES = 9;
+    private static final int FRAME_HEADER_BYTES = 9;
 
-    private static final int FRAME_TYPE_AT = 3;
+    private static final int FRAME_TYPE_OFFSET = 3;
     private static final int SETTINGS = 4;
 
     private static final int READ_BYTES = 64 << 10;
@@ -73,17 +73,17 @@ final class HttpCarrier implements Carrier {
     private final GrpcServer server =
             new GrpcServer(
                     List.of(service()),
-                    ConnectionSettings.DEFAULTS
-                            .withMaxMessageBytes(2 * CallPipe.CHUNK_BYTES)
+                    GrpcServerSettings.DEFAULTS
+                            .withMaxMessageBytes(2 * GrpcCallPipe.CHUNK_BYTES)
                             .withMaxConcurrentStreams(1)
                             .withBuffers(WINDOW_BYTES, BUFFER_BYTES, QUEUE_BYTES, BUFFER_BYTES),
                     threads,
                     timer,
                     Deadline.getSystemTicker(),
-                    Traffic.NONE);
-    private final ClientSettings client =
-            ClientSettings.DEFAULTS
-                    .withMaxMessageBytes(2 * CallPipe.CHUNK_BYTES, 2 * CallPipe.CHUNK_BYTES)
+                    TrafficListener.NONE);
+    private final GrpcClientSettings client =
+            GrpcClientSettings.DEFAULTS
+                    .withMaxMessageBytes(2 * GrpcCallPipe.CHUNK_BYTES, 2 * GrpcCallPipe.CHUNK_BYTES)
                     .withWindows(WINDOW_BYTES, WINDOW_BYTES);
 
     @Override
@@ -97,12 +97,12 @@ final class HttpCarrier implements Carrier {
     }
 
     @Override
-    public boolean recognises(byte[] head) {
-        return Arrays.equals(head, HEAD);
+    public boolean matchesPrefix(byte[] head) {
+        return Arrays.equals(head, PREFACE_PREFIX);
     }
 
     @Override
-    public byte[] answerToOthers() {
+    public byte[] mismatchResponse() {
         return "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
                 .getBytes(StandardCharsets.US_ASCII);
     }
@@ -122,9 +122,9 @@ final class HttpCarrier implements Carrier {
         GrpcServerConnection connection = server.open(new SocketSink(raw, out), attributes);
         raw.setSoTimeout(0);
         threads.execute(() -> {
-            String end = read(in, connection::receive, connection::readPaused);
+            String closeReason = read(in, connection::receive, connection::readComplete);
             connection.disconnected();
-            accepted.call.completeExceptionally(new IOException(end));
+            accepted.call.completeExceptionally(new IOException(closeReason));
         });
         try {
             return accepted.call.join();
@@ -134,18 +134,18 @@ final class HttpCarrier implements Carrier {
     }
 
     /** A connection whose one stream is waited for. */
-    private record Accepted(CompletableFuture<CallPipe> call) {}
+    private record Accepted(CompletableFuture<GrpcCallPipe> call) {}
 
     private static ServerServiceDefinition service() {
         return ServerServiceDefinition.builder(SERVICE)
-                .addMethod(CONNECT, (call, headers) -> started(call))
+                .addMethod(CONNECT, (call, headers) -> onCallStarted(call))
                 .build();
     }
 
-    private static ServerCall.Listener<byte[]> started(ServerCall<byte[], byte[]> call) {
-        CallPipe pipe = new CallPipe(new ServerSide(call));
+    private static ServerCall.Listener<byte[]> onCallStarted(ServerCall<byte[], byte[]> call) {
+        GrpcCallPipe pipe = new GrpcCallPipe(new ServerSide(call));
         call.sendHeaders(new Metadata());
-        call.request(CallPipe.AHEAD);
+        call.request(GrpcCallPipe.PREFETCH_CHUNKS);
         if (!call.getAttributes().get(ACCEPTED).call.complete(pipe)) {
             call.close(
                     Status.RESOURCE_EXHAUSTED.withDescription("one stream for each connection"),
@@ -169,7 +169,7 @@ final class HttpCarrier implements Carrier {
         };
     }
 
-    private record ServerSide(ServerCall<byte[], byte[]> call) implements CallPipe.Call {
+    private record ServerSide(ServerCall<byte[], byte[]> call) implements GrpcCallPipe.Call {
         @Override
         public void send(byte[] chunk) {
             call.sendMessage(chunk);
@@ -182,7 +182,7 @@ final class HttpCarrier implements Carrier {
 
         /** The caller that accepted the socket closes it, and so ends the rest. */
         @Override
-        public void cut() {}
+        public void abort() {}
     }
 
     // ---- whom we connect to
@@ -195,29 +195,29 @@ final class HttpCarrier implements Carrier {
                         new SocketSink(raw, out),
                         client,
                         url.authority(),
-                        url.secure(),
+                        url.isSecure(),
                         threads,
                         timer,
                         Deadline.getSystemTicker(),
-                        new GrpcClientConnection.Events() {});
+                        new GrpcClientConnection.Listener() {});
         connection.flush();
-        byte[] first = in.readNBytes(FRAME_HEAD_BYTES);
+        byte[] first = in.readNBytes(FRAME_HEADER_BYTES);
         if (first.length == 0) {
             connection.disconnected("closed");
             throw new EOFException("the connection was closed before its first bytes");
         }
-        if (first.length < FRAME_HEAD_BYTES || first[FRAME_TYPE_AT] != SETTINGS) {
+        if (first.length < FRAME_HEADER_BYTES || first[FRAME_TYPE_OFFSET] != SETTINGS) {
             connection.disconnected("not HTTP/2");
             throw new OtherProtocolException(first);
         }
         raw.setSoTimeout(0);
         ClientSide side = new ClientSide(connection, connection.newCall(CONNECT, options()));
-        CallPipe pipe = new CallPipe(side);
-        side.call.start(new Answers(pipe), new Metadata());
-        side.call.request(CallPipe.AHEAD);
+        GrpcCallPipe pipe = new GrpcCallPipe(side);
+        side.call.start(new ResponseListener(pipe), new Metadata());
+        side.call.request(GrpcCallPipe.PREFETCH_CHUNKS);
         threads.execute(() -> {
             connection.receive(first, 0, first.length);
-            connection.disconnected(read(in, connection::receive, connection::readPaused));
+            connection.disconnected(read(in, connection::receive, connection::readComplete));
         });
         return pipe;
     }
@@ -227,7 +227,7 @@ final class HttpCarrier implements Carrier {
     }
 
     private record ClientSide(GrpcClientConnection connection, ClientCall<byte[], byte[]> call)
-            implements CallPipe.Call {
+            implements GrpcCallPipe.Call {
         @Override
         public void send(byte[] chunk) {
             call.sendMessage(chunk);
@@ -239,15 +239,15 @@ final class HttpCarrier implements Carrier {
         }
 
         @Override
-        public void cut() {
+        public void abort() {
             connection.disconnected("closed");
         }
     }
 
-    private static final class Answers extends ClientCall.Listener<byte[]> {
-        private final CallPipe pipe;
+    private static final class ResponseListener extends ClientCall.Listener<byte[]> {
+        private final GrpcCallPipe pipe;
 
-        Answers(CallPipe pipe) {
+        ResponseListener(GrpcCallPipe pipe) {
             this.pipe = pipe;
         }
 

@@ -3,8 +3,8 @@ package io.quorate.transport.rafthttp;
 import static java.net.HttpURLConnection.HTTP_NO_CONTENT;
 import static java.net.HttpURLConnection.HTTP_OK;
 
-import io.quorate.api.text.MemberUrl;
-import io.quorate.transport.link.MessageQueue;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.transport.common.MessageQueue;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -26,27 +26,27 @@ final class Pipeline implements Runnable {
     static final String MESSAGE_PATH = "/raft";
     static final String PROBE_PATH = "/raft/probing";
 
-    private final Local local;
+    private final TransportContext local;
     private final long to;
-    private final Runnable reached;
-    private final Consumer<String> lost;
+    private final Runnable onConnected;
+    private final Consumer<String> onFailure;
     private final MessageQueue queue;
-    private final Redialer dialer;
-    private final CountDownLatch asked = new CountDownLatch(1);
-    private volatile Optional<MemberUrl> welcome = Optional.empty();
+    private final ReconnectingDialer dialer;
+    private final CountDownLatch firstAttempt = new CountDownLatch(1);
+    private volatile Optional<MemberUrl> admittedUrl = Optional.empty();
     private int failures;
 
     /**
-     * @param reached hears of each connection that works
-     * @param lost hears why one ended, or could not be made
+     * @param onConnected hears of each connection that works
+     * @param onFailure hears why one ended, or could not be made
      */
-    Pipeline(Local local, long to, Runnable reached, Consumer<String> lost) {
+    Pipeline(TransportContext local, long to, Runnable onConnected, Consumer<String> onFailure) {
         this.local = local;
         this.to = to;
-        this.reached = reached;
-        this.lost = lost;
+        this.onConnected = onConnected;
+        this.onFailure = onFailure;
         this.queue = local.newQueue();
-        this.dialer = new Redialer(local);
+        this.dialer = new ReconnectingDialer(local);
     }
 
     /** False when the message is dropped. Any thread. */
@@ -55,31 +55,31 @@ final class Pipeline implements Runnable {
     }
 
     /** Notes where the peer lets this member in, if anywhere. Called by one other thread. */
-    void welcomeAt(Optional<MemberUrl> url) {
-        boolean news = url.isPresent() && !url.equals(welcome);
-        welcome = url;
-        asked.countDown();
-        if (news) dialer.wake();
+    void setAdmittedUrl(Optional<MemberUrl> url) {
+        boolean changed = url.isPresent() && !url.equals(admittedUrl);
+        admittedUrl = url;
+        firstAttempt.countDown();
+        if (changed) dialer.wake();
     }
 
     /** Any thread. */
-    void end() {
-        dialer.end();
-        queue.end();
-        asked.countDown();
+    void close() {
+        dialer.close();
+        queue.close();
+        firstAttempt.countDown();
     }
 
     @Override
     public void run() {
         try {
-            asked.await();
-            while (!dialer.hasEnded()) {
+            firstAttempt.await();
+            while (!dialer.isClosed()) {
                 try {
-                    serve(welcome.orElseThrow(() -> new IOException("it gives no stream")));
+                    serve(admittedUrl.orElseThrow(() -> new IOException("it gives no stream")));
                 } catch (IOException | RuntimeException e) {
-                    local.metrics().sendFailed(to, queue.shut());
-                    lost.accept(e.getMessage());
-                    dialer.pause(++failures);
+                    local.metrics().sendFailed(to, queue.suspend());
+                    onFailure.accept(e.getMessage());
+                    dialer.backOff(++failures);
                 }
             }
         } catch (InterruptedException e) {
@@ -88,16 +88,16 @@ final class Pipeline implements Runnable {
     }
 
     private void serve(MemberUrl url) throws IOException, InterruptedException {
-        Head post =
-                Greeting.request(local, "POST", MESSAGE_PATH, to, url)
+        HttpMessageHead post =
+                PeerHeaders.request(local, "POST", MESSAGE_PATH, to, url)
                         .with("Content-Type", "application/protobuf");
-        try (Connection connection = dialer.dial(url)) {
+        try (PeerConnection connection = dialer.dial(url)) {
             long nextProbe = probe(connection, url);
             failures = 0;
-            queue.reopen();
-            reached.run();
+            queue.resume();
+            onConnected.run();
             List<byte[]> batch = new ArrayList<>();
-            while (queue.take(batch, nextProbe - System.nanoTime())) {
+            while (queue.drainTo(batch, nextProbe - System.nanoTime())) {
                 for (byte[] message : batch) {
                     local.metrics().sent(to, message.length);
                     exchange(connection, post, message, HTTP_NO_CONTENT);
@@ -109,17 +109,18 @@ final class Pipeline implements Runnable {
     }
 
     /** Measures a round trip; returns when the next is due, by {@link System#nanoTime}. */
-    private long probe(Connection connection, MemberUrl url) throws IOException {
+    private long probe(PeerConnection connection, MemberUrl url) throws IOException {
         long start = System.nanoTime();
-        exchange(connection, Head.request("GET", PROBE_PATH, url), new byte[0], HTTP_OK);
+        exchange(connection, HttpMessageHead.request("GET", PROBE_PATH, url), new byte[0], HTTP_OK);
         local.metrics().roundTrip(to, System.nanoTime() - start);
         return start + local.settings().pingInterval().toNanos();
     }
 
-    private static void exchange(Connection connection, Head request, byte[] body, int expected)
+    private static void exchange(
+            PeerConnection connection, HttpMessageHead request, byte[] body, int expected)
             throws IOException {
-        Head answer = connection.ask(request, body);
-        String text = connection.body(answer).text();
-        if (answer.status() != expected) throw Greeting.unexpected(answer, text);
+        HttpMessageHead response = connection.exchange(request, body);
+        String text = connection.body(response).readText();
+        if (response.status() != expected) throw PeerHeaders.unexpected(response, text);
     }
 }

@@ -6,10 +6,10 @@ import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportException;
 import io.quorate.spi.transport.TransportHandler;
-import io.quorate.transport.link.Deadlines;
-import io.quorate.transport.link.Gate;
-import io.quorate.transport.link.LinkSettings;
-import io.quorate.transport.link.Listeners;
+import io.quorate.transport.common.GuardedHandler;
+import io.quorate.transport.common.PeerListeners;
+import io.quorate.transport.common.SocketDeadlines;
+import io.quorate.transport.common.TransportSettings;
 
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -36,22 +36,24 @@ import java.util.concurrent.ConcurrentHashMap;
  * </pre>
  */
 final class RaftHttpTransport implements Transport {
-    private final Local local;
-    private final Listeners listeners;
-    private final Map<Long, Remote> remotes = new ConcurrentHashMap<>();
-    private final Set<Incoming> incoming = ConcurrentHashMap.newKeySet();
+    private final TransportContext local;
+    private final PeerListeners listeners;
+    private final Map<Long, RemotePeer> remotes = new ConcurrentHashMap<>();
+    private final Set<InboundHttpConnection> incoming = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
     RaftHttpTransport(TransportEnv env, TransportHandler handler) {
-        LinkSettings settings = LinkSettings.of(env.settings());
-        this.listeners = new Listeners(env, settings);
-        this.local = new Local(env, settings, new Gate(handler), new Deadlines());
-        listeners.accept(this::take);
+        TransportSettings settings = TransportSettings.of(env.settings());
+        this.listeners = new PeerListeners(env, settings);
+        this.local =
+                new TransportContext(
+                        env, settings, new GuardedHandler(handler), new SocketDeadlines());
+        listeners.accept(this::serve);
     }
 
-    private void take(Socket socket, boolean secure) {
-        var connection = new Incoming(local, socket, secure, this::remote);
-        if (incoming.size() >= local.settings().incomingMax()) {
+    private void serve(Socket socket, boolean secure) {
+        var connection = new InboundHttpConnection(local, socket, secure, this::remote);
+        if (incoming.size() >= local.settings().maxIncoming()) {
             connection.close();
             return;
         }
@@ -69,37 +71,37 @@ final class RaftHttpTransport implements Transport {
                 });
     }
 
-    private Optional<Remote> remote(long memberId) {
+    private Optional<RemotePeer> remote(long memberId) {
         return Optional.ofNullable(remotes.get(memberId));
     }
 
     @Override
-    public void put(Peer peer) {
+    public void putPeer(Peer peer) {
         remotes.compute(
                 peer.memberId(),
                 (id, old) -> {
                     if (old != null && old.peer().equals(peer)) return old;
-                    if (old != null) old.end();
-                    return closed ? null : new Remote(local, peer);
+                    if (old != null) old.close();
+                    return closed ? null : new RemotePeer(local, peer);
                 });
-        if (closed) remove(peer.memberId());
+        if (closed) removePeer(peer.memberId());
     }
 
     @Override
-    public void remove(long memberId) {
-        Remote remote = remotes.remove(memberId);
-        if (remote != null) remote.end();
+    public void removePeer(long memberId) {
+        RemotePeer remote = remotes.remove(memberId);
+        if (remote != null) remote.close();
     }
 
     @Override
     public void send(long to, byte[] message) {
-        Remote remote = remotes.get(to);
+        RemotePeer remote = remotes.get(to);
         if (remote != null) remote.send(message);
     }
 
     @Override
     public CompletableFuture<Void> sendSnapshot(long to, byte[] header, SnapshotBody body) {
-        Remote remote = remotes.get(to);
+        RemotePeer remote = remotes.get(to);
         if (remote != null) return remote.sendSnapshot(header, body);
         body.close();
         return CompletableFuture.failedFuture(
@@ -109,7 +111,7 @@ final class RaftHttpTransport implements Transport {
 
     @Override
     public OptionalLong connectedSince(long memberId) {
-        return remote(memberId).map(Remote::connectedSince).orElse(OptionalLong.empty());
+        return remote(memberId).map(RemotePeer::connectedSince).orElse(OptionalLong.empty());
     }
 
     @Override
@@ -121,8 +123,8 @@ final class RaftHttpTransport implements Transport {
     public void close() {
         closed = true;
         listeners.close();
-        remotes.keySet().forEach(this::remove);
-        incoming.forEach(Incoming::close);
+        remotes.keySet().forEach(this::removePeer);
+        incoming.forEach(InboundHttpConnection::close);
         local.deadlines().close();
         local.handler().close();
     }

@@ -28,7 +28,7 @@ public final class RaftHttpTransportProvider implements TransportProvider {
     }
 
     @Override
-    public boolean reachesEtcd() {
+    public boolean supportsEtcdPeers() {
         return true;
     }
 

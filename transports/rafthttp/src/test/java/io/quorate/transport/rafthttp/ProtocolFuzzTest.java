@@ -18,12 +18,12 @@ class ProtocolFuzzTest {
     @FuzzTarget(rejects = IOException.class, saveGenerated = false)
     void request(byte[] input) throws IOException {
         InputStream in = new ByteArrayInputStream(input);
-        Head head = Head.read(in);
+        HttpMessageHead head = HttpMessageHead.read(in);
         head.status();
-        Greeting.senderId(head);
-        byte[] body = new Body(head, in).readAllBytes();
-        assertArrayEquals(body, assertDoesNotThrow(() -> throughChunks(body)));
-        Greeting.sender(head);
+        PeerHeaders.senderId(head);
+        byte[] body = new HttpBodyInputStream(head, in).readAllBytes();
+        assertArrayEquals(body, assertDoesNotThrow(() -> chunkedRoundTrip(body)));
+        PeerHeaders.sender(head);
     }
 
     static List<String> requestSeeds() {
@@ -41,37 +41,38 @@ class ProtocolFuzzTest {
                         + "A: b\r\n\r\n");
     }
 
-    private static byte[] throughChunks(byte[] body) throws IOException {
+    private static byte[] chunkedRoundTrip(byte[] body) throws IOException {
         var out = new ByteArrayOutputStream();
-        var chunks = Head.answer(200).writeChunked(out);
+        var chunks = HttpMessageHead.response(200).writeChunked(out);
         chunks.write(body);
         chunks.finish();
         chunks.flush();
         InputStream in = new ByteArrayInputStream(out.toByteArray());
-        return new Body(Head.read(in), in).readAllBytes();
+        return new HttpBodyInputStream(HttpMessageHead.read(in), in).readAllBytes();
     }
 
     /** The first byte selects the stream. */
     @FuzzTarget(rejects = IOException.class, saveGenerated = false)
     void stream(byte[] input) throws IOException {
         InputStream in = new ByteArrayInputStream(input);
-        Lane.Reader reader = (in.read() == 0 ? Lane.MESSAGES : Lane.APPENDS).reader(in, 1, 2);
-        while (in.available() > 0) Raftpb.outline(reader.next());
+        StreamType.Decoder decoder =
+                (in.read() == 0 ? StreamType.MESSAGES : StreamType.APPENDS).decoder(in, 1, 2);
+        while (in.available() > 0) RaftMessageFraming.summarize(decoder.next());
     }
 
     static List<byte[]> streamSeeds() throws IOException {
         byte[] append = {8, 3, 16, 2, 24, 1, 32, 2, 40, 2, 48, 3, 58, 4, 16, 2, 24, 4};
         List<byte[]> seeds = new ArrayList<>();
-        for (Lane lane : Lane.values()) {
+        for (StreamType streamType : StreamType.values()) {
             var bytes = new ByteArrayOutputStream();
             var out = new DataOutputStream(bytes);
-            out.write(lane.ordinal());
-            lane.keepAlive(out);
-            lane.write(out, append);
-            if (lane == Lane.APPENDS) {
-                out.write(AppendReader.CONTINUED);
+            out.write(streamType.ordinal());
+            streamType.keepAlive(out);
+            streamType.write(out, append);
+            if (streamType == StreamType.APPENDS) {
+                out.write(MsgAppV2Decoder.APP_ENTRIES);
                 out.writeLong(1);
-                Raftpb.write(out, new byte[] {16, 2, 24, 5});
+                RaftMessageFraming.write(out, new byte[] {16, 2, 24, 5});
                 out.writeLong(4);
             }
             seeds.add(bytes.toByteArray());

@@ -10,7 +10,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.Peer;
-import io.quorate.spi.transport.Refusal;
+import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportHandler;
@@ -44,17 +44,18 @@ import java.util.concurrent.LinkedBlockingQueue;
 final class ProtocolTest {
     private static final String APPEND = "0803 10b201 18a101 2005";
     private static final String VOTE = "0805 10b201 18a101 2005";
-    private static final String OF_CLUSTER = "X-Etcd-Cluster-Id: c1\r\nX-Server-Version: 3.5.9\r\n";
+    private static final String CLUSTER_HEADERS =
+            "X-Etcd-Cluster-Id: c1\r\nX-Server-Version: 3.5.9\r\n";
 
     private final List<Closeable> open = new ArrayList<>();
-    private final BlockingQueue<String> heard = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
     private final ServerSocket etcd = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final Transport transport =
             new RaftHttpTransportProvider().open(new Env(), new Handler());
 
     ProtocolTest() throws IOException {
         etcd.setSoTimeout(60_000);
-        transport.put(new Peer(0xb2, List.of("http://localhost:" + etcd.getLocalPort())));
+        transport.putPeer(new Peer(0xb2, List.of("http://localhost:" + etcd.getLocalPort())));
     }
 
     @AfterEach
@@ -66,8 +67,8 @@ final class ProtocolTest {
 
     @Test
     @Tag("PE-11")
-    void aRequestForAStreamSaysWhatThisMemberIs() throws Exception {
-        Head request = asked("/raft/stream/message/a1").head();
+    void streamRequestHasIdentityHeaders() throws Exception {
+        HttpMessageHead request = acceptRequest("/raft/stream/message/a1").head();
         assertEquals("a1", request.field("X-Server-From"));
         assertEquals("b2", request.field("X-Raft-To"));
         assertEquals("c1", request.field("X-Etcd-Cluster-ID"));
@@ -78,12 +79,12 @@ final class ProtocolTest {
 
     @Test
     @Tag("PE-05")
-    void appendsThatContinueTheLastOneAreMadeWhole() throws Exception {
-        String whole = "0803 10a101 18b201 2005 2804 3007 3a04 10051808 4006";
-        stream(
+    void continuationFramesAreDecodedToFullMessages() throws Exception {
+        String fullMessage = "0803 10a101 18b201 2005 2804 3007 3a04 10051808 4006";
+        serveStream(
                 "/raft/stream/msgapp/a1",
                 "00 02"
-                        + framed(whole)
+                        + framed(fullMessage)
                         + "01"
                         + number(2)
                         + framed("10051809")
@@ -92,35 +93,37 @@ final class ProtocolTest {
                         + "00 01"
                         + number(0)
                         + number(10));
-        assertHeard(whole);
-        assertHeard("0803 10a101 18b201 2005 2805 3008 3a04 10051809 3a04 1005180a 4008");
-        assertHeard("0803 10a101 18b201 2005 2805 300a 400a");
+        assertReceived(fullMessage);
+        assertReceived("0803 10a101 18b201 2005 2805 3008 3a04 10051809 3a04 1005180a 4008");
+        assertReceived("0803 10a101 18b201 2005 2805 300a 400a");
     }
 
     @Test
     @Tag("PE-05")
-    void heartbeatsOfTheStreamItselfDoNotReachRaft() throws Exception {
-        stream(
+    void keepAlivesAreNotDeliveredToRaft() throws Exception {
+        serveStream(
                 "/raft/stream/message/a1",
                 framed("0808") + framed("0808 1000 1800 2000") + framed("0808 10a101 18b201"));
-        assertHeard("0808 10a101 18b201");
+        assertReceived("0808 10a101 18b201");
     }
 
     @Test
     @Tag("PE-05")
     void idleStreamsAreKeptAlive() throws Exception {
-        assertArrayEquals(bytes(framed("0808")), subscribe("message").body().readNBytes(10));
-        assertEquals(0, subscribe("msgapp").body().read());
+        assertArrayEquals(bytes(framed("0808")), requestStream("message").body().readNBytes(10));
+        assertEquals(0, requestStream("msgapp").body().read());
     }
 
     @Test
     @Tag("PE-05")
-    void appendsTakeTheirOwnStreamOnceThereIsOne() throws Exception {
-        Lane.Reader messages = Lane.MESSAGES.reader(subscribe("message").body(), 0xa1, 0xb2);
+    void appendsUseMsgAppStreamOnceOpen() throws Exception {
+        StreamType.Decoder messages =
+                StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2);
         transport.send(0xb2, bytes(APPEND));
         assertArrayEquals(bytes(APPEND), messages.next());
 
-        Lane.Reader appends = Lane.APPENDS.reader(subscribe("msgapp").body(), 0xa1, 0xb2);
+        StreamType.Decoder appends =
+                StreamType.APPENDS.decoder(requestStream("msgapp").body(), 0xa1, 0xb2);
         transport.send(0xb2, bytes(APPEND));
         transport.send(0xb2, bytes(VOTE));
         assertArrayEquals(bytes(VOTE), messages.next());
@@ -128,9 +131,10 @@ final class ProtocolTest {
     }
 
     @Test
-    void appendsThatAreNotReadHoldUpNoVote() throws Exception {
-        subscribe("msgapp");
-        Lane.Reader messages = Lane.MESSAGES.reader(subscribe("message").body(), 0xa1, 0xb2);
+    void blockedAppendStreamDoesNotDelayVotes() throws Exception {
+        requestStream("msgapp");
+        StreamType.Decoder messages =
+                StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2);
         byte[] large = Arrays.copyOf(bytes(APPEND), 1 << 20);
         for (int i = 0; i < 1000; i++) transport.send(0xb2, large);
         transport.send(0xb2, bytes(VOTE));
@@ -138,9 +142,11 @@ final class ProtocolTest {
     }
 
     @Test
-    void aNewStreamTakesThePlaceOfTheOldOne() throws Exception {
-        Lane.Reader old = Lane.MESSAGES.reader(subscribe("message").body(), 0xa1, 0xb2);
-        Lane.Reader fresh = Lane.MESSAGES.reader(subscribe("message").body(), 0xa1, 0xb2);
+    void newStreamReplacesOldOne() throws Exception {
+        StreamType.Decoder old =
+                StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2);
+        StreamType.Decoder fresh =
+                StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2);
         assertThrows(EOFException.class, old::next);
         transport.send(0xb2, bytes(VOTE));
         assertArrayEquals(bytes(VOTE), fresh.next());
@@ -148,28 +154,29 @@ final class ProtocolTest {
 
     @Test
     @Tag("PE-04")
-    void aPostedMessageIsTaken() throws Exception {
-        assertAnswer("204 ", ask("POST /raft", from("b2") + "Content-Length: 2\r\n", "hi"));
-        assertHeard("6869");
-        assertAnswer("405 Method Not Allowed", ask("GET /raft", from("b2"), ""));
+    void postedMessageIsDelivered() throws Exception {
+        assertResponse(
+                "204 ", sendRequest("POST /raft", from("b2") + "Content-Length: 2\r\n", "hi"));
+        assertReceived("6869");
+        assertResponse("405 Method Not Allowed", sendRequest("GET /raft", from("b2"), ""));
     }
 
     @Test
     void requestsWithBrowserHeadersAreRejected() throws Exception {
         for (String header : List.of("Origin: null\r\n", "Accept-Language: en\r\n")) {
-            assertEquals(400, ask("GET /raft/probing", header, "").head().status());
+            assertEquals(400, sendRequest("GET /raft/probing", header, "").head().status());
         }
     }
 
     @Test
     @Tag("PE-06")
-    void aSnapshotIsTakenOnlyWithItsLastChunk() throws Exception {
+    void snapshotIsAcceptedOnlyWithLastChunk() throws Exception {
         String fields = from("b2") + "Transfer-Encoding: chunked\r\n";
         String chunks = "b\r\n\0\0\0\0\0\0\0\1mfi\r\n2\r\nle\r\n";
-        assertEquals(500, ask("POST /raft/snapshot", fields, chunks).head().status());
-        assertNull(heard.poll());
-        assertAnswer("204 ", ask("POST /raft/snapshot", fields, chunks + "0\r\n\r\n"));
-        assertEquals("snapshot m of file", heard.take());
+        assertEquals(500, sendRequest("POST /raft/snapshot", fields, chunks).head().status());
+        assertNull(received.poll());
+        assertResponse("204 ", sendRequest("POST /raft/snapshot", fields, chunks + "0\r\n\r\n"));
+        assertEquals("snapshot m of file", received.take());
     }
 
     @Test
@@ -177,32 +184,36 @@ final class ProtocolTest {
     @Tag("PE-13")
     @Tag("PE-14")
     @Tag("PE-15")
-    void refusalsHaveTheStatusesAndWordsThatEtcdLooksFor() throws Exception {
+    void rejectionsUseEtcdStatusCodesAndBodies() throws Exception {
         String get = "GET /raft/stream/message/";
-        assertAnswer(
-                "412 cluster ID mismatch", ask(get + "b2", from("b2").replace("c1", "c2"), ""));
-        assertAnswer(
-                "412 incompatible version", ask(get + "b2", from("b2").replace("3.5", "2.3"), ""));
-        assertAnswer(
-                "412 to field mismatch", ask(get + "b2", from("b2") + "X-Raft-To: a2\r\n", ""));
-        assertAnswer("404 error sender not found", ask(get + "b3", from("b3"), ""));
-        assertAnswer("404 invalid path", ask(get + "b2", from("b3"), ""));
-        assertAnswer("410 removed member", ask(get + "dead", from("dead"), ""));
-        assertEquals(403, ask("POST /raft", from("dead"), "").head().status());
+        assertResponse(
+                "412 cluster ID mismatch",
+                sendRequest(get + "b2", from("b2").replace("c1", "c2"), ""));
+        assertResponse(
+                "412 incompatible version",
+                sendRequest(get + "b2", from("b2").replace("3.5", "2.3"), ""));
+        assertResponse(
+                "412 to field mismatch",
+                sendRequest(get + "b2", from("b2") + "X-Raft-To: a2\r\n", ""));
+        assertResponse("404 error sender not found", sendRequest(get + "b3", from("b3"), ""));
+        assertResponse("404 invalid path", sendRequest(get + "b2", from("b3"), ""));
+        assertResponse("410 removed member", sendRequest(get + "dead", from("dead"), ""));
+        assertEquals(403, sendRequest("POST /raft", from("dead"), "").head().status());
     }
 
     @Test
-    void onlyItsOwnClusterCanTellAMemberThatItWasRemoved() throws Exception {
-        asked("/raft/stream/message/a1").write("HTTP/1.1 410 Gone\r\n\r\n");
-        assertEquals("OTHER_TRANSPORT", heard.take());
-        asked("/raft/stream/message/a1").write("HTTP/1.1 410 Gone\r\n" + OF_CLUSTER + "\r\n");
-        assertEquals("REMOVED", heard.take());
+    void removalIsAcceptedOnlyFromOwnCluster() throws Exception {
+        acceptRequest("/raft/stream/message/a1").write("HTTP/1.1 410 Gone\r\n\r\n");
+        assertEquals("OTHER_TRANSPORT", received.take());
+        acceptRequest("/raft/stream/message/a1")
+                .write("HTTP/1.1 410 Gone\r\n" + CLUSTER_HEADERS + "\r\n");
+        assertEquals("REMOVED", received.take());
     }
 
     /** A connection whose first head was read. */
-    private record Call(Socket socket, Head head) {
-        Body body() throws IOException {
-            return new Body(head, socket.getInputStream());
+    private record Exchange(Socket socket, HttpMessageHead head) {
+        HttpBodyInputStream body() throws IOException {
+            return new HttpBodyInputStream(head, socket.getInputStream());
         }
 
         void write(String text) throws IOException {
@@ -210,49 +221,51 @@ final class ProtocolTest {
         }
     }
 
-    private Call call(Socket socket) throws IOException {
+    private Exchange exchange(Socket socket) throws IOException {
         open.add(socket);
         socket.setSoTimeout(60_000);
-        return new Call(socket, Head.read(socket.getInputStream()));
+        return new Exchange(socket, HttpMessageHead.read(socket.getInputStream()));
     }
 
-    private Call asked(String path) throws IOException {
+    private Exchange acceptRequest(String path) throws IOException {
         while (true) {
-            Call call = call(etcd.accept());
-            if (call.head().line().equals("GET " + path + " HTTP/1.1")) return call;
+            Exchange exchange = exchange(etcd.accept());
+            if (exchange.head().line().equals("GET " + path + " HTTP/1.1")) return exchange;
         }
     }
 
     /** Gives the stream that is asked for, with each byte in a chunk of its own. */
-    private void stream(String path, String hex) throws IOException {
-        Call call = asked(path);
-        call.write("HTTP/1.1 200 OK\r\n" + OF_CLUSTER + "Transfer-Encoding: chunked\r\n\r\n");
-        for (byte b : bytes(hex)) call.write("1\r\n" + (char) (b & 0xff) + "\r\n");
+    private void serveStream(String path, String hex) throws IOException {
+        Exchange exchange = acceptRequest(path);
+        exchange.write(
+                "HTTP/1.1 200 OK\r\n" + CLUSTER_HEADERS + "Transfer-Encoding: chunked\r\n\r\n");
+        for (byte b : bytes(hex)) exchange.write("1\r\n" + (char) (b & 0xff) + "\r\n");
     }
 
-    private Call subscribe(String lane) throws IOException {
-        return ask("GET /raft/stream/" + lane + "/b2", from("b2") + "X-Raft-To: a1\r\n", "");
+    private Exchange requestStream(String streamType) throws IOException {
+        return sendRequest(
+                "GET /raft/stream/" + streamType + "/b2", from("b2") + "X-Raft-To: a1\r\n", "");
     }
 
-    private Call ask(String line, String fields, String body) throws IOException {
+    private Exchange sendRequest(String line, String fields, String body) throws IOException {
         InetSocketAddress address = transport.addresses().getFirst();
         Socket socket = new Socket(address.getAddress(), address.getPort());
         socket.getOutputStream()
                 .write((line + " HTTP/1.1\r\n" + fields + "\r\n" + body).getBytes(ISO_8859_1));
         if (!body.isEmpty()) socket.shutdownOutput();
-        return call(socket);
+        return exchange(socket);
     }
 
     private static String from(String id) {
-        return OF_CLUSTER + "X-Server-From: " + id + "\r\nX-Peerurls: http://localhost:1\r\n";
+        return CLUSTER_HEADERS + "X-Server-From: " + id + "\r\nX-Peerurls: http://localhost:1\r\n";
     }
 
-    private static void assertAnswer(String expected, Call call) throws IOException {
-        assertEquals(expected, call.head().status() + " " + call.body().text());
+    private static void assertResponse(String expected, Exchange exchange) throws IOException {
+        assertEquals(expected, exchange.head().status() + " " + exchange.body().readText());
     }
 
-    private void assertHeard(String hex) throws InterruptedException {
-        assertEquals("b2: " + hex.replace(" ", ""), heard.take());
+    private void assertReceived(String hex) throws InterruptedException {
+        assertEquals("b2: " + hex.replace(" ", ""), received.take());
     }
 
     private static String framed(String hex) {
@@ -284,7 +297,7 @@ final class ProtocolTest {
         }
 
         @Override
-        public List<InetSocketAddress> listen() {
+        public List<InetSocketAddress> listenAddresses() {
             return List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         }
 
@@ -308,18 +321,20 @@ final class ProtocolTest {
 
     private final class Handler implements TransportHandler {
         @Override
-        public Optional<Refusal> admit(Peer from) {
-            return from.memberId() == 0xdead ? Optional.of(Refusal.REMOVED) : Optional.empty();
+        public Optional<RejectionReason> admit(Peer from) {
+            return from.memberId() == 0xdead
+                    ? Optional.of(RejectionReason.REMOVED)
+                    : Optional.empty();
         }
 
         @Override
-        public void received(long from, byte[] message) {
-            heard.add(Long.toHexString(from) + ": " + HexFormat.of().formatHex(message));
+        public void onMessage(long from, byte[] message) {
+            received.add(Long.toHexString(from) + ": " + HexFormat.of().formatHex(message));
         }
 
         @Override
-        public void snapshot(long from, byte[] header, InputStream body) throws IOException {
-            heard.add(
+        public void onSnapshot(long from, byte[] header, InputStream body) throws IOException {
+            received.add(
                     "snapshot %s of %s"
                             .formatted(
                                     new String(header, UTF_8),
@@ -327,11 +342,11 @@ final class ProtocolTest {
         }
 
         @Override
-        public void unreachable(long to) {}
+        public void onUnreachable(long to) {}
 
         @Override
-        public void refused(long memberId, Refusal reason, String explanation) {
-            heard.add(reason.name());
+        public void onRejected(long memberId, RejectionReason reason, String explanation) {
+            received.add(reason.name());
         }
     }
 }

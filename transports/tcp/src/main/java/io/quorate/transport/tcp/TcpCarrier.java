@@ -1,10 +1,10 @@
 package io.quorate.transport.tcp;
 
-import io.quorate.api.text.MemberUrl;
-import io.quorate.transport.link.Carrier;
-import io.quorate.transport.link.Frames;
-import io.quorate.transport.link.Pipe;
-import io.quorate.transport.link.SocketPipe;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.transport.common.framed.Carrier;
+import io.quorate.transport.common.framed.Pipe;
+import io.quorate.transport.common.framed.Preface;
+import io.quorate.transport.common.framed.SocketPipe;
 
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -24,17 +24,17 @@ final class TcpCarrier implements Carrier {
     }
 
     @Override
-    public boolean recognises(byte[] head) {
-        return Frames.begin(head);
+    public boolean matchesPrefix(byte[] head) {
+        return Preface.matches(head);
     }
 
     @Override
-    public byte[] answerToOthers() {
-        return Frames.preface();
+    public byte[] mismatchResponse() {
+        return Preface.bytes();
     }
 
     @Override
-    public boolean writesStraightThrough() {
+    public boolean supportsDirectWrites() {
         return true;
     }
 

@@ -4,7 +4,7 @@ import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportProvider;
-import io.quorate.transport.link.LinkTransport;
+import io.quorate.transport.common.framed.FramedTransport;
 
 /** The transport {@code tcp}. */
 public final class TcpTransportProvider implements TransportProvider {
@@ -29,12 +29,12 @@ public final class TcpTransportProvider implements TransportProvider {
     }
 
     @Override
-    public boolean overUnixSockets() {
+    public boolean supportsUnixSockets() {
         return true;
     }
 
     @Override
     public Transport open(TransportEnv env, TransportHandler handler) {
-        return LinkTransport.open(env, handler, new TcpCarrier());
+        return FramedTransport.open(env, handler, new TcpCarrier());
     }
 }

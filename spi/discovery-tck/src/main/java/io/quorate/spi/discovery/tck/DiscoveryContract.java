@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.DiscoveryProvider;
-import io.quorate.spi.discovery.Founders;
-import io.quorate.spi.plugin.Settings.Known;
+import io.quorate.spi.discovery.InitialCluster;
+import io.quorate.spi.plugin.Settings.Definition;
 
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator;
@@ -31,12 +31,12 @@ import java.util.concurrent.atomic.AtomicReference;
 @Timeout(120)
 @DisplayNameGeneration(DisplayNameGenerator.Standard.class)
 public abstract class DiscoveryContract {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /** Enough for a wrong answer to come; a right one that takes longer is waited for. */
-    private static final Duration MOMENT = Duration.ofMillis(300);
+    private static final Duration SHORT_WAIT = Duration.ofMillis(300);
 
-    private static final Map<String, List<String>> ONE =
+    private static final Map<String, List<String>> SINGLE_MEMBER =
             Map.of("one", List.of("http://10.0.0.1:2380"));
 
     /** The plugin under test. */
@@ -48,13 +48,13 @@ public abstract class DiscoveryContract {
      * @param members peer URLs by name
      * @return the settings that each of the members is started with
      */
-    protected abstract Map<String, String> announce(Map<String, List<String>> members);
+    protected abstract Map<String, String> prepareCluster(Map<String, List<String>> members);
 
     /**
      * Whether the plugin learns the members' names. One that knows their addresses only makes names
      * up, the same for all, and says which of them is the member that asks.
      */
-    protected boolean knowsNames() {
+    protected boolean resolvesMemberNames() {
         return true;
     }
 
@@ -68,7 +68,7 @@ public abstract class DiscoveryContract {
     }
 
     @Test
-    final void nameIsLowerCaseAndTheDescriptionOneLine() {
+    final void providerMetadataIsValid() {
         assertTrue(provider().name().matches("[a-z][a-z0-9-]*"), provider().name());
         assertFalse(provider().description().isBlank());
         assertFalse(provider().description().contains("\n"));
@@ -77,69 +77,69 @@ public abstract class DiscoveryContract {
 
     @Test
     @Tag("CS-01")
-    final void oneMemberFindsItself() throws Exception {
-        allAsk(ONE, announce(ONE));
+    final void singleMemberDiscoversItself() throws Exception {
+        discoverAll(SINGLE_MEMBER, prepareCluster(SINGLE_MEMBER));
     }
 
     @Test
     @Tag("CS-01")
-    final void allMembersGetTheSameWholeAnswer() throws Exception {
-        allAsk(members(), announce(members()));
+    final void allMembersDiscoverSameCompleteCluster() throws Exception {
+        discoverAll(members(), prepareCluster(members()));
     }
 
     @Test
-    final void askingAgainDoesNoHarm() throws Exception {
-        Map<String, String> settings = announce(members());
-        Map<String, Founders> first = allAsk(members(), settings);
-        assertEquals(first, allAsk(members(), settings));
+    final void discoveryIsIdempotent() throws Exception {
+        Map<String, String> settings = prepareCluster(members());
+        Map<String, InitialCluster> first = discoverAll(members(), settings);
+        assertEquals(first, discoverAll(members(), settings));
     }
 
     /** It waits, or it knows of the others already; it does not begin alone. */
     @Test
-    final void aMemberThatIsEarlyGetsNoPartOfTheAnswer() throws Exception {
-        Map<String, String> settings = announce(members());
-        CompletableFuture<Founders> early = ask("a", settings);
+    final void earlyMemberNeverGetsPartialCluster() throws Exception {
+        Map<String, String> settings = prepareCluster(members());
+        CompletableFuture<InitialCluster> early = discoverAsync("a", settings);
         try {
-            check("a", members(), early.get(MOMENT.toMillis(), TimeUnit.MILLISECONDS));
+            assertComplete("a", members(), early.get(SHORT_WAIT.toMillis(), TimeUnit.MILLISECONDS));
         } catch (TimeoutException waiting) {
             assertFalse(early.isDone());
         }
-        Map<String, Founders> answers = allAsk(members(), settings);
-        assertEquals(answers.get("a"), early.get(PATIENCE.toSeconds(), TimeUnit.SECONDS));
+        Map<String, InitialCluster> results = discoverAll(members(), settings);
+        assertEquals(results.get("a"), early.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
     }
 
     @Test
-    final void anInterruptEndsTheWait() throws Exception {
-        Map<String, String> settings = announce(members());
-        AtomicReference<Throwable> wrong = new AtomicReference<>();
-        Thread asking =
+    final void interruptAbortsDiscovery() throws Exception {
+        Map<String, String> settings = prepareCluster(members());
+        AtomicReference<Throwable> unexpected = new AtomicReference<>();
+        Thread thread =
                 Thread.ofPlatform()
                         .daemon()
                         .unstarted(() -> {
                             try {
-                                provider().find(env("a", members(), settings));
-                            } catch (DiscoveryException ended) {
+                                provider().discover(env("a", members(), settings));
+                            } catch (DiscoveryException expected) {
                                 // As it should be.
                             } catch (Throwable e) {
-                                wrong.set(e);
+                                unexpected.set(e);
                             }
                         });
-        asking.start();
-        asking.join(MOMENT);
-        asking.interrupt();
-        assertTrue(asking.join(PATIENCE), "still waiting after an interrupt");
-        assertEquals(null, wrong.get(), "only a DiscoveryException may come of an interrupt");
+        thread.start();
+        thread.join(SHORT_WAIT);
+        thread.interrupt();
+        assertTrue(thread.join(TIMEOUT), "still waiting after an interrupt");
+        assertEquals(null, unexpected.get(), "only a DiscoveryException may come of an interrupt");
     }
 
     @Test
-    final void unknownSettingIsRefusedByName() {
-        Map<String, String> settings = new HashMap<>(announce(ONE));
+    final void unknownSettingIsRejectedByName() {
+        Map<String, String> settings = new HashMap<>(prepareCluster(SINGLE_MEMBER));
         settings.put("no-such-setting", "1");
-        IllegalArgumentException refused =
+        IllegalArgumentException rejection =
                 assertThrows(
                         IllegalArgumentException.class,
-                        () -> provider().find(env("one", ONE, settings)));
-        assertTrue(refused.getMessage().contains("no-such-setting"), refused.getMessage());
+                        () -> provider().discover(env("one", SINGLE_MEMBER, settings)));
+        assertTrue(rejection.getMessage().contains("no-such-setting"), rejection.getMessage());
     }
 
     /**
@@ -147,20 +147,24 @@ public abstract class DiscoveryContract {
      * JDK's loggers.
      */
     @Test
-    final void secretsAreInNoErrorAndInNoLogLine() {
-        Map<String, String> settings = new HashMap<>(announce(ONE));
-        Told first = Told.by(provider(), env("one", ONE, settings));
-        for (Known known : first.settings()) {
-            boolean named = known.key().matches(".*(password|passphrase|secret).*");
-            assertTrue(known.isSecret() || !named, known.key() + " must be read with secret()");
+    final void secretsDoNotLeakIntoErrorsOrLogs() {
+        Map<String, String> settings = new HashMap<>(prepareCluster(SINGLE_MEMBER));
+        CapturedOutput first =
+                CapturedOutput.capture(provider(), env("one", SINGLE_MEMBER, settings));
+        for (Definition definition : first.settings()) {
+            boolean looksSecret = definition.key().matches(".*(password|passphrase|secret).*");
+            assertTrue(
+                    definition.isSecret() || !looksSecret,
+                    definition.key() + " must be read with secret()");
         }
-        List<Known> secrets = first.settings().stream().filter(Known::isSecret).toList();
-        secrets.forEach(known -> first.assertSilentAbout(settings.get(known.key())));
-        for (Known known : secrets) {
-            Map<String, String> wrong = new HashMap<>(settings);
-            wrong.put(known.key(), "wrong-and-never-told");
-            Told second = Told.by(provider(), env("one", ONE, wrong));
-            second.assertSilentAbout("wrong-and-never-told");
+        List<Definition> secrets = first.settings().stream().filter(Definition::isSecret).toList();
+        secrets.forEach(definition -> first.assertDoesNotContain(settings.get(definition.key())));
+        for (Definition definition : secrets) {
+            Map<String, String> invalidSettings = new HashMap<>(settings);
+            invalidSettings.put(definition.key(), "wrong-and-never-told");
+            CapturedOutput second =
+                    CapturedOutput.capture(provider(), env("one", SINGLE_MEMBER, invalidSettings));
+            second.assertDoesNotContain("wrong-and-never-told");
         }
     }
 
@@ -168,48 +172,50 @@ public abstract class DiscoveryContract {
      * Asks for all members at the same time, as a discovery that waits for all needs it, and checks
      * the answers.
      */
-    private Map<String, Founders> allAsk(
+    private Map<String, InitialCluster> discoverAll(
             Map<String, List<String>> members, Map<String, String> settings) throws Exception {
-        Map<String, CompletableFuture<Founders>> asked = new TreeMap<>();
+        Map<String, CompletableFuture<InitialCluster>> futures = new TreeMap<>();
         for (String name : members.keySet()) {
-            asked.put(name, ask(env(name, members, settings)));
+            futures.put(name, discoverAsync(env(name, members, settings)));
         }
-        Map<String, Founders> answers = new TreeMap<>();
-        for (String name : asked.keySet()) {
-            Founders answer = asked.get(name).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-            check(name, members, answer);
-            answers.put(name, answer);
+        Map<String, InitialCluster> results = new TreeMap<>();
+        for (String name : futures.keySet()) {
+            InitialCluster result = futures.get(name).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            assertComplete(name, members, result);
+            results.put(name, result);
         }
-        long different =
-                answers.values().stream()
-                        .map(answer -> new Founders(answer.peerUrls(), answer.token()))
+        long distinctResults =
+                results.values().stream()
+                        .map(result -> new InitialCluster(result.peerUrls(), result.token()))
                         .distinct()
                         .count();
-        assertEquals(1, different, answers::toString);
-        return answers;
+        assertEquals(1, distinctResults, results::toString);
+        return results;
     }
 
-    private CompletableFuture<Founders> ask(String name, Map<String, String> settings) {
-        return ask(env(name, members(), settings));
+    private CompletableFuture<InitialCluster> discoverAsync(
+            String name, Map<String, String> settings) {
+        return discoverAsync(env(name, members(), settings));
     }
 
-    private CompletableFuture<Founders> ask(Asking env) {
+    private CompletableFuture<InitialCluster> discoverAsync(TestDiscoveryEnv env) {
         return CompletableFuture.supplyAsync(
-                () -> provider().find(env),
+                () -> provider().discover(env),
                 task -> Thread.ofPlatform().daemon().name("ask-" + env.name()).start(task));
     }
 
     /** All members are there, and the one that asked among them. */
-    private void check(String name, Map<String, List<String>> members, Founders answer) {
-        if (knowsNames()) assertEquals(members, answer.peerUrls());
-        assertEquals(members.size(), answer.peerUrls().size(), answer::toString);
-        assertEquals(new HashSet<>(members.values()), new HashSet<>(answer.peerUrls().values()));
-        String self = answer.self().isEmpty() ? name : answer.self();
-        assertEquals(members.get(name), answer.peerUrls().get(self), answer::toString);
+    private void assertComplete(
+            String name, Map<String, List<String>> members, InitialCluster result) {
+        if (resolvesMemberNames()) assertEquals(members, result.peerUrls());
+        assertEquals(members.size(), result.peerUrls().size(), result::toString);
+        assertEquals(new HashSet<>(members.values()), new HashSet<>(result.peerUrls().values()));
+        String self = result.localName().isEmpty() ? name : result.localName();
+        assertEquals(members.get(name), result.peerUrls().get(self), result::toString);
     }
 
-    private Asking env(
+    private TestDiscoveryEnv env(
             String name, Map<String, List<String>> members, Map<String, String> settings) {
-        return Asking.of(name, members.get(name), provider(), settings);
+        return TestDiscoveryEnv.of(name, members.get(name), provider(), settings);
     }
 }

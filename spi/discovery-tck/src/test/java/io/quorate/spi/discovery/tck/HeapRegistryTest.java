@@ -9,11 +9,11 @@ import java.util.Map;
 class HeapRegistryTest extends DiscoveryContract {
     @Override
     protected DiscoveryProvider provider() {
-        return new HeapRegistry();
+        return new InMemoryDiscoveryProvider();
     }
 
     @Override
-    protected Map<String, String> announce(Map<String, List<String>> members) {
-        return HeapRegistry.announce(members.size());
+    protected Map<String, String> prepareCluster(Map<String, List<String>> members) {
+        return InMemoryDiscoveryProvider.createCluster(members.size());
     }
 }

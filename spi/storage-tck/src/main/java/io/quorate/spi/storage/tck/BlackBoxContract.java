@@ -1,13 +1,13 @@
 package io.quorate.spi.storage.tck;
 
+import static io.quorate.spi.storage.tck.DirectoryImages.capture;
 import static io.quorate.spi.storage.tck.DirectoryImages.delete;
-import static io.quorate.spi.storage.tck.DirectoryImages.image;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
@@ -37,7 +37,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * files are damaged, and mixed from before and after what was not forced.
  */
 public abstract class BlackBoxContract {
-    private static final int BLOCK = 4096;
+    private static final int BLOCK_BYTES = 4096;
     private static final int TRIALS = 100;
 
     @TempDir Path directory;
@@ -46,25 +46,28 @@ public abstract class BlackBoxContract {
     protected abstract StorageProvider provider();
 
     /** Settings that make files of a half small. */
-    protected Map<String, String> small(Part part) {
+    protected Map<String, String> smallFileSettings(Part part) {
         return Map.of();
     }
 
-    private RaftLog openLog(Path where) {
-        return provider().openLog(StorageTesting.env(where).with(small(Part.LOG)));
+    private RaftLog openLog(Path path) {
+        return provider()
+                .openLog(TestStorageEnv.forDirectory(path).with(smallFileSettings(Part.LOG)));
     }
 
-    private StateStore openState(Path where) {
-        return provider().openState(StorageTesting.env(where).with(small(Part.STATE)));
+    private StateStore openState(Path path) {
+        return provider()
+                .openState(TestStorageEnv.forDirectory(path).with(smallFileSettings(Part.STATE)));
     }
 
-    private Path written(Map<String, byte[]> image) throws IOException {
+    private Path writeImage(Map<String, byte[]> image) throws IOException {
         return DirectoryImages.write(image, directory);
     }
 
     // ---- damage ----
 
-    private static TreeMap<String, byte[]> flipped(TreeMap<String, byte[]> image, Random random) {
+    private static TreeMap<String, byte[]> flipRandomBit(
+            TreeMap<String, byte[]> image, Random random) {
         List<String> names = new ArrayList<>();
         image.forEach((name, bytes) -> {
             if (bytes.length > 0) names.add(name);
@@ -72,52 +75,52 @@ public abstract class BlackBoxContract {
         String name = names.get(random.nextInt(names.size()));
         byte[] bytes = image.get(name).clone();
         bytes[random.nextInt(bytes.length)] ^= (byte) (1 << random.nextInt(8));
-        TreeMap<String, byte[]> damaged = new TreeMap<>(image);
-        damaged.put(name, bytes);
-        return damaged;
+        TreeMap<String, byte[]> corrupted = new TreeMap<>(image);
+        corrupted.put(name, bytes);
+        return corrupted;
     }
 
     @Test
     @Tag("T21")
-    void damagedFilesOfTheStateAreNeverServed() throws IOException {
+    void stateNeverReturnsCorruptedData() throws IOException {
         Assumptions.assumeTrue(provider().parts().contains(Part.STATE), "holds no state");
-        Path home = Files.createDirectory(directory.resolve("home"));
-        StateStore store = openState(home);
-        Random fill = new Random(21);
+        Path storeDirectory = Files.createDirectory(directory.resolve("home"));
+        StateStore store = openState(storeDirectory);
+        Random workload = new Random(21);
         StateModel model = StateModel.of(store);
-        for (int i = 0; i < 120; i++) model = model.randomStep(fill, store);
-        Applied at = new Applied(model.applied().index() + 1, model.applied().term());
-        store.commit(new WriteBatch(), at, Durability.FORCE).join();
-        StateModel last = new StateModel(at, model.spaces());
+        for (int i = 0; i < 120; i++) model = model.randomStep(workload, store);
+        LogPosition position = new LogPosition(model.applied().index() + 1, model.applied().term());
+        store.commit(new WriteBatch(), position, Durability.SYNC).join();
+        StateModel expected = new StateModel(position, model.keyspaces());
         store.close();
-        TreeMap<String, byte[]> image = image(home);
+        TreeMap<String, byte[]> image = capture(storeDirectory);
         AtomicInteger detected = new AtomicInteger();
-        Seeds.each(
+        Seeds.forEachSeed(
                 TRIALS,
                 seed -> {
-                    Path where = written(flipped(image, new Random(seed)));
+                    Path path = writeImage(flipRandomBit(image, new Random(seed)));
                     try {
-                        StateStore found = openState(where);
+                        StateStore reopened = openState(path);
                         try {
-                            assertEquals("", last.difference(found));
-                            found.verify();
+                            assertEquals("", expected.difference(reopened));
+                            reopened.verify();
                         } finally {
-                            found.close();
+                            reopened.close();
                         }
-                    } catch (StorageException.Corruption e) {
+                    } catch (StorageException.CorruptionException e) {
                         detected.incrementAndGet();
                     }
-                    delete(where);
+                    delete(path);
                 });
         assertTrue(detected.get() > 0, "no damage was ever noticed");
     }
 
     @Test
     @Tag("T21")
-    void damagedFilesOfTheLogAreNeverServed() throws IOException {
+    void logNeverReturnsCorruptedData() throws IOException {
         Assumptions.assumeTrue(provider().parts().contains(Part.LOG), "holds no log");
-        Path home = Files.createDirectory(directory.resolve("home"));
-        RaftLog log = openLog(home);
+        Path storeDirectory = Files.createDirectory(directory.resolve("home"));
+        RaftLog log = openLog(storeDirectory);
         for (int i = 1; i <= 100; i++) {
             RaftLogContract.await(
                     log.append(
@@ -125,54 +128,61 @@ public abstract class BlackBoxContract {
         }
         LogModel model = LogModel.of(log);
         log.close();
-        TreeMap<String, byte[]> image = image(home);
-        AtomicInteger lastUnit = new AtomicInteger();
-        Seeds.each(
+        TreeMap<String, byte[]> image = capture(storeDirectory);
+        AtomicInteger lastBatchLost = new AtomicInteger();
+        Seeds.forEachSeed(
                 TRIALS,
                 seed -> {
-                    Path where = written(flipped(image, new Random(seed)));
+                    Path path = writeImage(flipRandomBit(image, new Random(seed)));
                     try {
-                        RaftLog found = openLog(where);
+                        RaftLog reopened = openLog(path);
                         try {
                             // Not to be told from a torn write: the unit that was forced last.
-                            if (found.lastIndex() == 99) lastUnit.incrementAndGet();
-                            else assertEquals("", model.difference(found));
+                            if (reopened.lastIndex() == 99) lastBatchLost.incrementAndGet();
+                            else assertEquals("", model.difference(reopened));
                         } finally {
-                            found.close();
+                            reopened.close();
                         }
-                    } catch (StorageException.Corruption e) {
+                    } catch (StorageException.CorruptionException e) {
                         // As it should be.
                     }
-                    delete(where);
+                    delete(path);
                 });
-        assertTrue(lastUnit.get() <= Seeds.scaled(TRIALS) / 8, lastUnit + " hit the last unit");
+        assertTrue(
+                lastBatchLost.get() <= Seeds.scaled(TRIALS) / 8,
+                lastBatchLost + " hit the last unit");
     }
 
     // ---- power loss ----
 
     /** Some blocks, lengths and files are as after, the others as before. */
-    private static TreeMap<String, byte[]> mixed(
+    private static TreeMap<String, byte[]> mixImages(
             TreeMap<String, byte[]> before, TreeMap<String, byte[]> after, Random random) {
         TreeMap<String, byte[]> mix = new TreeMap<>();
         TreeMap<String, byte[]> all = new TreeMap<>(before);
         all.putAll(after);
         for (String name : all.keySet()) {
             byte[] old = before.get(name);
-            byte[] fresh = after.get(name);
+            byte[] updated = after.get(name);
             if (old == null && random.nextBoolean()) continue;
-            if (fresh == null && random.nextBoolean()) continue;
+            if (updated == null && random.nextBoolean()) continue;
             mix.put(
                     name,
-                    blocks(old == null ? new byte[0] : old, fresh == null ? old : fresh, random));
+                    mixBlocks(
+                            old == null ? new byte[0] : old,
+                            updated == null ? old : updated,
+                            random));
         }
         return mix;
     }
 
-    private static byte[] blocks(byte[] old, byte[] fresh, Random random) {
-        byte[] mix = Arrays.copyOf(old, random.nextBoolean() ? fresh.length : old.length);
-        for (int at = 0; at < mix.length; at += BLOCK) {
-            int count = Math.min(BLOCK, Math.min(mix.length, fresh.length) - at);
-            if (count > 0 && random.nextBoolean()) System.arraycopy(fresh, at, mix, at, count);
+    private static byte[] mixBlocks(byte[] old, byte[] updated, Random random) {
+        byte[] mix = Arrays.copyOf(old, random.nextBoolean() ? updated.length : old.length);
+        for (int offset = 0; offset < mix.length; offset += BLOCK_BYTES) {
+            int count = Math.min(BLOCK_BYTES, Math.min(mix.length, updated.length) - offset);
+            if (count > 0 && random.nextBoolean()) {
+                System.arraycopy(updated, offset, mix, offset, count);
+            }
         }
         return mix;
     }
@@ -180,19 +190,19 @@ public abstract class BlackBoxContract {
     /** Raw Xodus serves zeros here, for one. */
     @Test
     @Tag("T1")
-    void whatWasNotForcedIsThereWholeOrNotAtAll() throws IOException {
+    void unsyncedCommitsAreAtomicAfterPowerLoss() throws IOException {
         Assumptions.assumeTrue(provider().parts().contains(Part.STATE), "holds no state");
-        Path home = Files.createDirectory(directory.resolve("home"));
-        StateStore store = openState(home);
+        Path storeDirectory = Files.createDirectory(directory.resolve("home"));
+        StateStore store = openState(storeDirectory);
         Random random = new Random(22);
         List<StateModel> commits = new ArrayList<>();
         StateModel model = StateModel.of(store);
         for (int i = 0; i < 60; i++) model = model.randomStep(random, store);
-        Applied at = new Applied(model.applied().index() + 1, model.applied().term());
-        store.commit(new WriteBatch(), at, Durability.FORCE).join();
-        model = new StateModel(at, model.spaces());
+        LogPosition position = new LogPosition(model.applied().index() + 1, model.applied().term());
+        store.commit(new WriteBatch(), position, Durability.SYNC).join();
+        model = new StateModel(position, model.keyspaces());
         commits.add(model);
-        TreeMap<String, byte[]> before = image(home);
+        TreeMap<String, byte[]> before = capture(storeDirectory);
         for (int i = 0; i < 3; i++) {
             WriteBatch batch = new WriteBatch();
             byte[] value = new byte[9000];
@@ -203,24 +213,24 @@ public abstract class BlackBoxContract {
             store.commit(batch, model.applied(), Durability.LAZY).join();
             commits.add(model);
         }
-        TreeMap<String, byte[]> after = image(home);
+        TreeMap<String, byte[]> after = capture(storeDirectory);
         store.close();
-        Seeds.each(
+        Seeds.forEachSeed(
                 TRIALS,
                 seed -> {
-                    Path where = written(mixed(before, after, new Random(seed)));
-                    StateStore found = openState(where);
+                    Path path = writeImage(mixImages(before, after, new Random(seed)));
+                    StateStore reopened = openState(path);
                     try {
-                        boolean known = false;
+                        boolean matchesCommit = false;
                         for (StateModel commit : commits) {
-                            known |= commit.difference(found).isEmpty();
+                            matchesCommit |= commit.difference(reopened).isEmpty();
                         }
-                        assertTrue(known, "came back to no commit");
-                        found.verify();
+                        assertTrue(matchesCommit, "came back to no commit");
+                        reopened.verify();
                     } finally {
-                        found.close();
+                        reopened.close();
                     }
-                    delete(where);
+                    delete(path);
                 });
     }
 }

@@ -4,14 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.HardState;
-import io.quorate.spi.storage.Install;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
@@ -44,16 +44,16 @@ import java.util.stream.Stream;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class CompositionContract {
     private static final Keyspace KEYS = StateStoreContract.KEYS;
-    private static final Path LOG = Path.of("/simulated/log");
-    private static final Path STATE = Path.of("/simulated/state");
-    private static final int LIVES = 5;
+    private static final Path LOG_DIRECTORY = Path.of("/simulated/log");
+    private static final Path STATE_DIRECTORY = Path.of("/simulated/state");
+    private static final int RESTARTS = 5;
     private static final int STEPS = 120;
 
     /** The providers to pair; those that do no file access of their own through FileIo excluded. */
     protected abstract List<StorageProvider> providers();
 
     /** Settings that make files of a half small. */
-    protected abstract Map<String, String> small(StorageProvider provider, Part part);
+    protected abstract Map<String, String> smallFileSettings(StorageProvider provider, Part part);
 
     Stream<Arguments> pairs() {
         return providers().stream()
@@ -68,34 +68,36 @@ public abstract class CompositionContract {
     @MethodSource("pairs")
     @Tag("T1")
     @Tag("T2")
-    void entriesAndStateAgreeAfterEveryStart(
+    void logAndStateAreConsistentAfterEveryRestart(
             String logName, String stateName, StorageProvider log, StorageProvider state) {
         boolean durable = log.capabilities().durable() && state.capabilities().durable();
-        Seeds.each(
+        Seeds.forEachSeed(
                 12,
                 seed -> {
                     Random random = new Random(seed);
                     SimulatedDisk logDisk = new SimulatedDisk();
                     SimulatedDisk stateDisk = new SimulatedDisk();
-                    Truth truth = new Truth();
+                    Oracle oracle = new Oracle();
                     // What keeps nothing has one life only.
-                    for (int life = 0; life < (durable ? LIVES : 1); life++) {
-                        int calls = durable ? random.nextInt(400) : Integer.MAX_VALUE;
-                        logDisk.powerOffAfter(calls);
+                    for (int incarnation = 0;
+                            incarnation < (durable ? RESTARTS : 1);
+                            incarnation++) {
+                        int operations = durable ? random.nextInt(400) : Integer.MAX_VALUE;
+                        logDisk.powerOffAfter(operations);
                         stateDisk.powerOffAfter(durable ? random.nextInt(400) : Integer.MAX_VALUE);
-                        live(log, logDisk, state, stateDisk, truth, random);
+                        runUntilPowerLoss(log, logDisk, state, stateDisk, oracle, random);
                         logDisk = logDisk.crash(random);
                         stateDisk = stateDisk.crash(random);
                     }
-                    if (durable) live(log, logDisk, state, stateDisk, truth, random);
+                    if (durable) runUntilPowerLoss(log, logDisk, state, stateDisk, oracle, random);
                 });
     }
 
     /** What was ever told to the log, and what was acknowledged: the oracle. */
-    private static final class Truth {
+    private static final class Oracle {
         private final TreeMap<Long, byte[]> entries = new TreeMap<>();
         private long acknowledged;
-        private long snapshot; // installed last, or about to be
+        private long snapshotIndex; // installed last, or about to be
 
         /** The keys and values that the entries up to an index lead to. */
         TreeMap<byte[], byte[]> stateAt(long index) {
@@ -113,7 +115,7 @@ public abstract class CompositionContract {
             return new byte[] {data[1]};
         }
 
-        static byte[] random(Random random) {
+        static byte[] randomPayload(Random random) {
             byte[] data = new byte[2 + random.nextInt(random.nextInt(10) == 0 ? 2000 : 100)];
             random.nextBytes(data);
             data[0] = (byte) random.nextInt(4);
@@ -122,40 +124,44 @@ public abstract class CompositionContract {
         }
     }
 
-    private void live(
+    private void runUntilPowerLoss(
             StorageProvider logProvider,
             SimulatedDisk logDisk,
             StorageProvider stateProvider,
             SimulatedDisk stateDisk,
-            Truth truth,
+            Oracle oracle,
             Random random) {
         RaftLog log = null;
         StateStore state = null;
         try {
             log =
                     logProvider.openLog(
-                            StorageTesting.env(LOG).on(logDisk).with(small(logProvider, Part.LOG)));
+                            TestStorageEnv.forDirectory(LOG_DIRECTORY)
+                                    .withFileIo(logDisk)
+                                    .with(smallFileSettings(logProvider, Part.LOG)));
             state =
                     stateProvider.openState(
-                            StorageTesting.env(STATE)
-                                    .on(stateDisk)
-                                    .with(small(stateProvider, Part.STATE)));
-            recover(log, state, truth);
-            for (int step = 0; step < STEPS; step++) step(log, state, truth, random);
-            check(state, truth);
-        } catch (StorageException.Corruption e) {
+                            TestStorageEnv.forDirectory(STATE_DIRECTORY)
+                                    .withFileIo(stateDisk)
+                                    .with(smallFileSettings(stateProvider, Part.STATE)));
+            recover(log, state, oracle);
+            for (int step = 0; step < STEPS; step++) step(log, state, oracle, random);
+            assertStateMatches(state, oracle);
+        } catch (StorageException.CorruptionException e) {
             throw new AssertionError("corruption after a power loss", e);
         } catch (StorageException e) {
-            assertTrue(logDisk.isOff() || stateDisk.isOff(), "failed with power on: " + e);
+            assertTrue(
+                    logDisk.isPoweredOff() || stateDisk.isPoweredOff(),
+                    "failed with power on: " + e);
         } finally {
             logDisk.powerOffAfter(0);
             stateDisk.powerOffAfter(0);
-            abandon(log);
-            abandon(state);
+            closeIgnoringFailure(log);
+            closeIgnoringFailure(state);
         }
     }
 
-    private static void abandon(AutoCloseable store) {
+    private static void closeIgnoringFailure(AutoCloseable store) {
         if (store == null) return;
         try {
             store.close();
@@ -166,64 +172,66 @@ public abstract class CompositionContract {
         }
     }
 
-    private static void recover(RaftLog log, StateStore state, Truth truth) {
+    private static void recover(RaftLog log, StateStore state, Oracle oracle) {
         long applied = state.applied().index();
-        long floor = log.baseIndex();
+        long baseIndex = log.baseIndex();
         assertTrue(
-                applied >= floor, "I4: the state is at " + applied + ", the log begins " + floor);
-        check(state, truth);
+                applied >= baseIndex,
+                "I4: the state is at " + applied + ", the log begins " + baseIndex);
+        assertStateMatches(state, oracle);
         if (applied > log.lastIndex()) {
             // I5: an install whose reset the crash cut off.
-            assertEquals(truth.snapshot, applied, "I3: applied what the log does not hold");
+            assertEquals(oracle.snapshotIndex, applied, "I3: applied what the log does not hold");
             log.reset(applied, 1);
         }
-        truth.acknowledged = Math.max(truth.acknowledged, log.baseIndex());
+        oracle.acknowledged = Math.max(oracle.acknowledged, log.baseIndex());
         assertTrue(
-                log.lastIndex() >= truth.acknowledged,
-                "I1: the log ends at " + log.lastIndex() + ", not " + truth.acknowledged);
-        truth.entries.tailMap(log.lastIndex(), false).clear();
+                log.lastIndex() >= oracle.acknowledged,
+                "I1: the log ends at " + log.lastIndex() + ", not " + oracle.acknowledged);
+        oracle.entries.tailMap(log.lastIndex(), false).clear();
         for (LogEntry entry : log.read(log.baseIndex() + 1, log.lastIndex() + 1, Long.MAX_VALUE)) {
-            assertArrayEquals(truth.entries.get(entry.index()), entry.data());
+            assertArrayEquals(oracle.entries.get(entry.index()), entry.data());
         }
-        truth.acknowledged = log.lastIndex();
+        oracle.acknowledged = log.lastIndex();
         apply(log, state, log.lastIndex(), Durability.LAZY);
-        check(state, truth);
+        assertStateMatches(state, oracle);
     }
 
-    private static void step(RaftLog log, StateStore state, Truth truth, Random random) {
-        int dice = random.nextInt(100);
-        if (dice < 55) append(log, truth, random);
-        else if (dice < 80) apply(log, state, log.durableIndex(), Durability.LAZY);
-        else if (dice < 90) {
-            CompletableFuture<Void> forced =
-                    apply(log, state, log.durableIndex(), Durability.FORCE);
-            if (random.nextBoolean()) settle(forced);
-        } else if (dice < 97) log.compact(Math.min(state.durableApplied().index(), durable(log)));
-        else install(log, state, truth, random);
+    private static void step(RaftLog log, StateStore state, Oracle oracle, Random random) {
+        int roll = random.nextInt(100);
+        if (roll < 55) append(log, oracle, random);
+        else if (roll < 80) apply(log, state, log.durableIndex(), Durability.LAZY);
+        else if (roll < 90) {
+            CompletableFuture<Void> synced = apply(log, state, log.durableIndex(), Durability.SYNC);
+            if (random.nextBoolean()) awaitUnwrapped(synced);
+        } else if (roll < 97) {
+            log.compact(Math.min(state.durableApplied().index(), durableIndex(log)));
+        } else install(log, state, oracle, random);
     }
 
-    private static long durable(RaftLog log) {
+    private static long durableIndex(RaftLog log) {
         return Math.max(log.durableIndex(), log.baseIndex());
     }
 
-    private static void append(RaftLog log, Truth truth, Random random) {
+    private static void append(RaftLog log, Oracle oracle, Random random) {
         List<LogEntry> entries = new ArrayList<>();
         long index = log.lastIndex();
         int count = 1 + random.nextInt(4);
         for (int i = 0; i < count; i++) {
-            byte[] data = Truth.random(random);
-            truth.entries.put(++index, data);
+            byte[] data = Oracle.randomPayload(random);
+            oracle.entries.put(++index, data);
             entries.add(new LogEntry(index, 1, 0, data));
         }
-        HardState hardState = new HardState(1, 0, Math.max(durable(log), log.hardState().commit()));
+        HardState hardState =
+                new HardState(1, 0, Math.max(durableIndex(log), log.hardState().commit()));
         CompletableFuture<Void> future = log.append(entries, hardState);
         if (random.nextBoolean()) {
-            settle(future);
-            truth.acknowledged = index;
+            awaitUnwrapped(future);
+            oracle.acknowledged = index;
         }
     }
 
-    private static void settle(CompletableFuture<Void> future) {
+    private static void awaitUnwrapped(CompletableFuture<Void> future) {
         try {
             RaftLogContract.await(future);
         } catch (java.util.concurrent.CompletionException e) {
@@ -239,32 +247,32 @@ public abstract class CompositionContract {
         WriteBatch batch = new WriteBatch();
         if (to < from) return state.commit(batch, state.applied(), durability);
         for (LogEntry entry : log.read(from, to + 1, Long.MAX_VALUE)) {
-            byte[] key = Truth.key(entry.data());
+            byte[] key = Oracle.key(entry.data());
             if (entry.data()[0] == 0) batch.delete(KEYS, key);
             else batch.put(KEYS, key, entry.data());
         }
-        return state.commit(batch, new Applied(to, 1), durability);
+        return state.commit(batch, new LogPosition(to, 1), durability);
     }
 
     /** A snapshot from a leader that is ahead: the entries between never come. */
-    private static void install(RaftLog log, StateStore state, Truth truth, Random random) {
-        long at = log.lastIndex() + 1 + random.nextInt(5);
-        for (long i = log.lastIndex() + 1; i <= at; i++) {
-            truth.entries.put(i, Truth.random(random));
+    private static void install(RaftLog log, StateStore state, Oracle oracle, Random random) {
+        long snapshotIndex = log.lastIndex() + 1 + random.nextInt(5);
+        for (long i = log.lastIndex() + 1; i <= snapshotIndex; i++) {
+            oracle.entries.put(i, Oracle.randomPayload(random));
         }
-        truth.snapshot = at;
-        try (Install install = state.beginInstall(new Applied(at, 1))) {
-            truth.stateAt(at).forEach((key, value) -> install.put(KEYS, key, value));
+        oracle.snapshotIndex = snapshotIndex;
+        try (SnapshotInstaller install = state.beginInstall(new LogPosition(snapshotIndex, 1))) {
+            oracle.stateAt(snapshotIndex).forEach((key, value) -> install.put(KEYS, key, value));
             install.commit();
         }
-        log.reset(at, 1);
-        truth.acknowledged = at;
+        log.reset(snapshotIndex, 1);
+        oracle.acknowledged = snapshotIndex;
     }
 
-    private static void check(StateStore state, Truth truth) {
+    private static void assertStateMatches(StateStore state, Oracle oracle) {
         try (ReadView view = state.view();
                 Cursor cursor = view.cursor(KEYS, null, null, false)) {
-            TreeMap<byte[], byte[]> expected = truth.stateAt(view.applied().index());
+            TreeMap<byte[], byte[]> expected = oracle.stateAt(view.applied().index());
             for (Map.Entry<byte[], byte[]> entry : expected.entrySet()) {
                 assertTrue(cursor.next(), "I2: keys are missing at " + view.applied());
                 assertArrayEquals(entry.getKey(), cursor.key(), "I2: another key");

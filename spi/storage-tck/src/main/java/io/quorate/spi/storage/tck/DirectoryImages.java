@@ -11,11 +11,11 @@ import java.util.stream.Stream;
 final class DirectoryImages {
     private DirectoryImages() {}
 
-    static TreeMap<String, byte[]> image(Path where) throws IOException {
+    static TreeMap<String, byte[]> capture(Path directory) throws IOException {
         TreeMap<String, byte[]> image = new TreeMap<>();
-        try (Stream<Path> files = Files.walk(where)) {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                image.put(where.relativize(file).toString(), Files.readAllBytes(file));
+                image.put(directory.relativize(file).toString(), Files.readAllBytes(file));
             }
         }
         return image;
@@ -23,17 +23,17 @@ final class DirectoryImages {
 
     /** Writes an image to a new directory below {@code parent}, and returns that directory. */
     static Path write(Map<String, byte[]> image, Path parent) throws IOException {
-        Path where = Files.createTempDirectory(parent, "trial");
+        Path directory = Files.createTempDirectory(parent, "trial");
         for (Map.Entry<String, byte[]> file : image.entrySet()) {
-            Path path = where.resolve(file.getKey());
+            Path path = directory.resolve(file.getKey());
             Files.createDirectories(path.getParent());
             Files.write(path, file.getValue());
         }
-        return where;
+        return directory;
     }
 
-    static void delete(Path where) throws IOException {
-        try (Stream<Path> files = Files.walk(where)) {
+    static void delete(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted((a, b) -> b.compareTo(a)).toList()) Files.delete(file);
         }
     }

@@ -4,16 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
-import io.quorate.spi.storage.tck.SimulatedDisk.Call;
+import io.quorate.spi.storage.tck.SimulatedDisk.Operation;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,8 +33,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  * What a backend in pure Java, all of whose file access goes through {@link FileIo}, does on a disk
  * that fails: power cuts, I/O errors, flipped bits, short reads.
  */
-public abstract class FaultContract extends DiskContract {
-    private static final int FLIPS = 300;
+public abstract class FaultContract extends SimulatedDiskContract {
+    private static final int BIT_FLIP_TRIALS = 300;
 
     private static boolean succeeded(CompletableFuture<Void> future) {
         return future.isDone() && !future.isCompletedExceptionally();
@@ -44,11 +44,11 @@ public abstract class FaultContract extends DiskContract {
 
     /** Everything that a log was told, unit by unit, and how far it has confirmed. */
     private static final class LogHistory {
-        final List<LogModel> units = new ArrayList<>(); // units.get(0) is the start
+        final List<LogModel> states = new ArrayList<>(); // units.get(0) is the start
         final List<CompletableFuture<Void>> futures = new ArrayList<>();
 
         LogHistory(LogModel start) {
-            units.add(start);
+            states.add(start);
         }
 
         int acknowledged() {
@@ -61,72 +61,73 @@ public abstract class FaultContract extends DiskContract {
     @Test
     @Tag("T2")
     @Tag("T22")
-    void logComesBackAsAPrefixAfterPowerLoss() {
-        Seeds.each(
+    void logRecoversPrefixAfterPowerLoss() {
+        Seeds.forEachSeed(
                 150,
                 seed -> {
                     Random random = new Random(seed);
                     SimulatedDisk disk = new SimulatedDisk();
-                    if (random.nextBoolean()) disk.shortReads(seed);
+                    if (random.nextBoolean()) disk.enableShortReads(seed);
                     LogHistory history = null;
                     LogModel expected = null;
-                    for (int life = 0; life < 4; life++) {
+                    for (int incarnation = 0; incarnation < 4; incarnation++) {
                         LogHistory latest = runLogUntilPowerLoss(disk, random, expected);
                         // What a kill left counts once it was opened, and not before.
                         if (latest != null) history = latest;
                         disk = random.nextInt(4) == 0 ? disk.afterKill() : disk.crash(random);
-                        if (history != null) expected = recovered(disk, history, random);
+                        if (history != null) expected = assertRecovers(disk, history, random);
                     }
                 });
     }
 
     /** Runs random steps until the power goes; null when it went before the log was open. */
-    private LogHistory runLogUntilPowerLoss(
-            SimulatedDisk disk, Random random, LogModel expectedOrNull) {
+    private LogHistory runLogUntilPowerLoss(SimulatedDisk disk, Random random, LogModel expected) {
         disk.powerOffAfter(random.nextInt(random.nextBoolean() ? 30 : 300));
         RaftLog log;
         try {
             log = openLog(disk);
-        } catch (StorageException.Corruption e) {
+        } catch (StorageException.CorruptionException e) {
             throw new AssertionError("corruption after a power loss", e);
         } catch (StorageException e) {
-            assertTrue(disk.isOff(), "open failed with power on: " + e);
+            assertTrue(disk.isPoweredOff(), "open failed with power on: " + e);
             return null;
         }
         LogHistory history = null;
         try {
             LogModel model = LogModel.of(log);
-            if (expectedOrNull != null) assertEquals("", expectedOrNull.difference(log));
+            if (expected != null) assertEquals("", expected.difference(log));
             history = new LogHistory(model);
-            for (int step = 0; step < 200 && !disk.isOff(); step++) logStep(log, history, random);
+            for (int step = 0; step < 200 && !disk.isPoweredOff(); step++) {
+                logStep(log, history, random);
+            }
         } catch (StorageException e) {
-            assertTrue(disk.isOff(), "failed with power on: " + e);
+            assertTrue(disk.isPoweredOff(), "failed with power on: " + e);
         } finally {
-            if (history != null) history.futures.forEach(DiskContract::settle);
-            abandon(log);
+            if (history != null) history.futures.forEach(SimulatedDiskContract::awaitCompletion);
+            closeIgnoringFailure(log);
         }
         return history;
     }
 
     private static void logStep(RaftLog log, LogHistory history, Random random) {
-        LogModel before = history.units.getLast();
-        List<CompletableFuture<Void>> taken = new ArrayList<>();
-        LogModel after = before.randomStep(random, log, history.units::add, taken::add);
+        LogModel before = history.states.getLast();
+        List<CompletableFuture<Void>> futures = new ArrayList<>();
+        LogModel after = before.randomStep(random, log, history.states::add, futures::add);
         if (after == before) return;
         // A reset is durable on return; a compaction is confirmed by nobody.
-        boolean reset = taken.isEmpty() && after.base() != before.base();
+        boolean reset = futures.isEmpty() && after.base() != before.base();
         CompletableFuture<Void> future =
-                taken.isEmpty()
+                futures.isEmpty()
                         ? reset
                                 ? CompletableFuture.completedFuture(null)
                                 : CompletableFuture.failedFuture(new IOException("not a unit"))
-                        : taken.getFirst();
+                        : futures.getFirst();
         history.futures.add(future);
-        if (random.nextInt(4) == 0) settle(future);
+        if (random.nextInt(4) == 0) awaitCompletion(future);
     }
 
     /** Opens the disk and finds the unit it came back to. */
-    private LogModel recovered(SimulatedDisk disk, LogHistory history, Random random) {
+    private LogModel assertRecovers(SimulatedDisk disk, LogHistory history, Random random) {
         SimulatedDisk probe = disk.copy();
         RaftLog log;
         try {
@@ -135,21 +136,23 @@ public abstract class FaultContract extends DiskContract {
             throw new AssertionError("cannot open after a power loss", e);
         }
         try {
-            String last = "";
-            for (int i = history.units.size() - 1; i >= history.acknowledged(); i--) {
-                LogModel unit = history.units.get(i);
+            String difference = "";
+            for (int i = history.states.size() - 1; i >= history.acknowledged(); i--) {
+                LogModel state = history.states.get(i);
                 // A compaction after this unit may have taken effect, or not.
-                LogModel reach = unit.compact(history.units.getLast().baseMax());
-                last = (reach.last() < reach.baseMax() ? unit : reach).difference(log);
-                if (last.isEmpty()) return LogModel.of(log);
+                LogModel compacted = state.compact(history.states.getLast().compactedIndex());
+                difference =
+                        (compacted.lastIndex() < compacted.compactedIndex() ? state : compacted)
+                                .difference(log);
+                if (difference.isEmpty()) return LogModel.of(log);
             }
             throw new AssertionError(
                     "came back to no unit in ["
                             + history.acknowledged()
                             + ", "
-                            + (history.units.size() - 1)
+                            + (history.states.size() - 1)
                             + "]: "
-                            + last);
+                            + difference);
         } finally {
             log.close();
         }
@@ -158,77 +161,78 @@ public abstract class FaultContract extends DiskContract {
     @Test
     @Tag("T1")
     @Tag("T4")
-    void stateComesBackToACommitAfterPowerLoss() {
-        Seeds.each(
+    void stateRecoversToCommitAfterPowerLoss() {
+        Seeds.forEachSeed(
                 60,
                 seed -> {
                     Random random = new Random(seed);
                     SimulatedDisk disk = new SimulatedDisk();
-                    if (random.nextBoolean()) disk.shortReads(seed);
+                    if (random.nextBoolean()) disk.enableShortReads(seed);
                     StateHistory history = null;
                     StateModel start = null;
-                    for (int life = 0; life < 4; life++) {
+                    for (int incarnation = 0; incarnation < 4; incarnation++) {
                         StateHistory latest = runStateUntilPowerLoss(disk, random, start);
                         if (latest != null) history = latest;
                         disk = random.nextInt(4) == 0 ? disk.afterKill() : disk.crash(random);
-                        if (history != null) start = recovered(disk, history);
+                        if (history != null) start = assertRecovers(disk, history);
                     }
                 });
     }
 
     private static final class StateHistory {
         final List<StateModel> commits = new ArrayList<>();
-        final Map<Integer, CompletableFuture<Void>> forced = new java.util.TreeMap<>();
+        final Map<Integer, CompletableFuture<Void>> synced = new java.util.TreeMap<>();
 
         int durable() {
             int last = 0;
-            for (var force : forced.entrySet()) {
-                if (succeeded(force.getValue())) last = force.getKey();
+            for (var sync : synced.entrySet()) {
+                if (succeeded(sync.getValue())) last = sync.getKey();
             }
             return last;
         }
     }
 
     private StateHistory runStateUntilPowerLoss(
-            SimulatedDisk disk, Random random, StateModel expectedOrNull) {
+            SimulatedDisk disk, Random random, StateModel expected) {
         disk.powerOffAfter(random.nextInt(random.nextBoolean() ? 60 : 600));
         StateStore store;
         try {
             store = openState(disk);
-        } catch (StorageException.Corruption e) {
+        } catch (StorageException.CorruptionException e) {
             throw new AssertionError("corruption after a power loss", e);
         } catch (StorageException e) {
-            assertTrue(disk.isOff(), "open failed with power on: " + e);
+            assertTrue(disk.isPoweredOff(), "open failed with power on: " + e);
             return null;
         }
         StateHistory history = new StateHistory();
         try {
             StateModel model = StateModel.of(store);
-            if (expectedOrNull != null) assertEquals("", expectedOrNull.difference(store));
+            if (expected != null) assertEquals("", expected.difference(store));
             history.commits.add(model);
-            for (int step = 0; step < 250 && !disk.isOff(); step++) {
+            for (int step = 0; step < 250 && !disk.isPoweredOff(); step++) {
                 model =
                         model.randomStep(
                                 random,
                                 store,
                                 history.commits::add,
-                                (future, at) -> note(history, future, random));
+                                (future, position) -> recordSync(history, future, random));
             }
         } catch (StorageException e) {
-            assertTrue(disk.isOff(), "failed with power on: " + e);
+            assertTrue(disk.isPoweredOff(), "failed with power on: " + e);
         } finally {
-            history.forced.values().forEach(DiskContract::settle);
-            abandon(store);
+            history.synced.values().forEach(SimulatedDiskContract::awaitCompletion);
+            closeIgnoringFailure(store);
         }
         return history.commits.isEmpty() ? null : history;
     }
 
-    private static void note(StateHistory history, CompletableFuture<Void> future, Random random) {
-        history.forced.put(history.commits.size() - 1, future);
-        if (random.nextBoolean()) settle(future);
+    private static void recordSync(
+            StateHistory history, CompletableFuture<Void> future, Random random) {
+        history.synced.put(history.commits.size() - 1, future);
+        if (random.nextBoolean()) awaitCompletion(future);
     }
 
-    private StateModel recovered(SimulatedDisk disk, StateHistory history) {
+    private StateModel assertRecovers(SimulatedDisk disk, StateHistory history) {
         StateStore store;
         try {
             store = openState(disk.copy());
@@ -236,16 +240,16 @@ public abstract class FaultContract extends DiskContract {
             throw new AssertionError("cannot open after a power loss", e);
         }
         try {
-            String last = "";
+            String difference = "";
             for (int i = history.commits.size() - 1; i >= history.durable(); i--) {
-                last = history.commits.get(i).difference(store);
-                if (last.isEmpty()) {
+                difference = history.commits.get(i).difference(store);
+                if (difference.isEmpty()) {
                     store.verify();
                     return history.commits.get(i);
                 }
             }
             throw new AssertionError(
-                    "came back to no commit from " + history.durable() + " on: " + last);
+                    "came back to no commit from " + history.durable() + " on: " + difference);
         } finally {
             store.close();
         }
@@ -255,32 +259,32 @@ public abstract class FaultContract extends DiskContract {
 
     @Test
     @Tag("T22")
-    void aTornUnitOfTheLogIsThereWholeOrNotAtAll() {
+    void tornAppendIsAtomic() {
         for (int k = 0; k < 4; k++) {
             SimulatedDisk disk = new SimulatedDisk();
             RaftLog log = openLog(disk);
             fillLog(log, 3);
             LogModel before = LogModel.of(log);
-            failForce(disk, k);
-            LogModel certain = before;
+            failNthSync(disk, k);
+            LogModel durableState = before;
             StorageException fatal = null;
             while (fatal == null) {
-                certain = before;
-                LogEntry last = RaftLogContract.entry(before.last() + 1, 1, 700);
-                before = before.append(List.of(last), new HardState(1, 0, before.last()));
-                fatal = append(log, 700);
+                durableState = before;
+                LogEntry last = RaftLogContract.entry(before.lastIndex() + 1, 1, 700);
+                before = before.append(List.of(last), new HardState(1, 0, before.lastIndex()));
+                fatal = tryAppend(log, 700);
             }
-            disk.fail((call, path) -> {});
-            LogModel with = before;
-            abandon(log);
-            int total = disk.unforcedBytes();
+            disk.injectFaults((operation, path) -> {});
+            LogModel withTornBatch = before;
+            closeIgnoringFailure(log);
+            int total = disk.unsyncedBytes();
             for (int torn = 0; torn <= total; torn += 1 + total / 150) {
-                RaftLog found = openLog(disk.torn(torn));
+                RaftLog reopened = openLog(disk.crashWithTornWrite(torn));
                 try {
-                    String difference = certain.difference(found);
-                    if (!difference.isEmpty()) assertEquals("", with.difference(found));
+                    String difference = durableState.difference(reopened);
+                    if (!difference.isEmpty()) assertEquals("", withTornBatch.difference(reopened));
                 } finally {
-                    found.close();
+                    reopened.close();
                 }
             }
         }
@@ -288,7 +292,7 @@ public abstract class FaultContract extends DiskContract {
 
     @Test
     @Tag("T1")
-    void aTornCommitOfTheStateIsThereWholeOrNotAtAll() {
+    void tornCommitIsAtomic() {
         for (int k = 0; k < 6; k++) {
             SimulatedDisk disk = new SimulatedDisk();
             StateStore store = openState(disk);
@@ -296,36 +300,37 @@ public abstract class FaultContract extends DiskContract {
             List<StateModel> commits = new ArrayList<>();
             StateModel model = StateModel.of(store);
             commits.add(model);
-            failForce(disk, k + 2);
-            int certain = 0;
+            failNthSync(disk, k + 2);
+            int lastDurableCommit = 0;
             try {
                 while (true) {
-                    model = model.randomStep(random, store, commits::add, (future, at) -> {});
-                    Applied at = new Applied(model.applied().index() + 1, model.applied().term());
-                    model = new StateModel(at, model.spaces());
+                    model = model.randomStep(random, store, commits::add, (future, position) -> {});
+                    LogPosition position =
+                            new LogPosition(model.applied().index() + 1, model.applied().term());
+                    model = new StateModel(position, model.keyspaces());
                     commits.add(model);
-                    CompletableFuture<Void> forced =
-                            store.commit(new WriteBatch(), at, Durability.FORCE);
-                    settle(forced);
-                    if (forced.isCompletedExceptionally()) break;
-                    certain = commits.size() - 1;
+                    CompletableFuture<Void> synced =
+                            store.commit(new WriteBatch(), position, Durability.SYNC);
+                    awaitCompletion(synced);
+                    if (synced.isCompletedExceptionally()) break;
+                    lastDurableCommit = commits.size() - 1;
                 }
-            } catch (StorageException.Fatal e) {
+            } catch (StorageException.FatalException e) {
                 // In a step that forces by itself.
             }
-            disk.fail((call, path) -> {});
-            abandon(store);
-            int total = disk.unforcedBytes();
+            disk.injectFaults((operation, path) -> {});
+            closeIgnoringFailure(store);
+            int total = disk.unsyncedBytes();
             for (int torn = 0; torn <= total; torn += 1 + total / 60) {
-                StateStore found = openState(disk.torn(torn));
+                StateStore reopened = openState(disk.crashWithTornWrite(torn));
                 try {
-                    boolean known = false;
-                    for (StateModel commit : commits.subList(certain, commits.size())) {
-                        known |= commit.difference(found).isEmpty();
+                    boolean matchesCommit = false;
+                    for (StateModel commit : commits.subList(lastDurableCommit, commits.size())) {
+                        matchesCommit |= commit.difference(reopened).isEmpty();
                     }
-                    assertTrue(known, "torn at " + torn + " of " + total);
+                    assertTrue(matchesCommit, "torn at " + torn + " of " + total);
                 } finally {
-                    found.close();
+                    reopened.close();
                 }
             }
         }
@@ -335,13 +340,13 @@ public abstract class FaultContract extends DiskContract {
 
     /** The disk takes its time with a force until the compaction was refused. */
     @Test
-    void compactionAboveTheDurableIndexIsRefused() {
+    void compactRejectsIndexAboveDurableIndex() {
         SimulatedDisk disk = new SimulatedDisk();
         RaftLog log = openLog(disk);
         fillLog(log, 3);
-        CompletableFuture<Void> refused = new CompletableFuture<>();
-        disk.fail((call, path) -> {
-            if (call.forces()) settle(refused);
+        CompletableFuture<Void> releaseSync = new CompletableFuture<>();
+        disk.injectFaults((operation, path) -> {
+            if (operation.isSync()) awaitCompletion(releaseSync);
         });
         CompletableFuture<Void> appended = log.append(RaftLogContract.entries(4, 6, 1), null);
         try {
@@ -350,7 +355,7 @@ public abstract class FaultContract extends DiskContract {
             assertThrows(IllegalArgumentException.class, () -> log.compact(4));
             log.compact(3);
         } finally {
-            refused.complete(null);
+            releaseSync.complete(null);
         }
         RaftLogContract.await(appended);
         log.compact(4);
@@ -361,52 +366,53 @@ public abstract class FaultContract extends DiskContract {
     // ---- I/O errors ----
 
     @Test
-    void logIsPoisonedByAFailedFsync() {
+    void logFailsPermanentlyAfterFsyncFailure() {
         for (int k = 0; k < 6; k++) {
             SimulatedDisk disk = new SimulatedDisk();
             RaftLog log = openLog(disk);
             fillLog(log, 2);
-            LogModel certain = LogModel.of(log);
-            failForce(disk, k);
+            LogModel durableState = LogModel.of(log);
+            failNthSync(disk, k);
             StorageException fatal = null;
             for (int i = 0; i < 400 && fatal == null; i++) {
                 try {
-                    certain = LogModel.of(log);
-                    fatal = append(log, 1000);
-                } catch (StorageException.Fatal e) {
+                    durableState = LogModel.of(log);
+                    fatal = tryAppend(log, 1000);
+                } catch (StorageException.FatalException e) {
                     fatal = e; // in the background, between two appends
                 }
             }
             assertTrue(fatal != null, "force " + k + " failed and nobody was told");
-            disk.fail((call, path) -> {});
-            assertPoisoned(log);
-            abandon(log);
-            RaftLog again = openLog(disk.crash(new Random(k)));
-            long found = again.lastIndex();
+            disk.injectFaults((operation, path) -> {});
+            assertPermanentlyFailed(log);
+            closeIgnoringFailure(log);
+            RaftLog reopened = openLog(disk.crash(new Random(k)));
+            long lastIndex = reopened.lastIndex();
             assertTrue(
-                    found == certain.last() || found == certain.last() + 1,
+                    lastIndex == durableState.lastIndex()
+                            || lastIndex == durableState.lastIndex() + 1,
                     "the unit is whole or not");
-            again.close();
+            reopened.close();
         }
     }
 
-    private static void failForce(SimulatedDisk disk, int k) {
-        AtomicInteger left = new AtomicInteger(k);
-        disk.fail((call, path) -> {
-            if (call.forces() && left.getAndDecrement() == 0) {
+    private static void failNthSync(SimulatedDisk disk, int k) {
+        AtomicInteger countdown = new AtomicInteger(k);
+        disk.injectFaults((operation, path) -> {
+            if (operation.isSync() && countdown.getAndDecrement() == 0) {
                 throw new IOException("Input/output error (simulated)");
             }
         });
     }
 
     @Test
-    void stateIsPoisonedByAFailedFsync() {
+    void stateFailsPermanentlyAfterFsyncFailure() {
         for (int k = 0; k < 8; k++) {
             SimulatedDisk disk = new SimulatedDisk();
             StateStore store = openState(disk);
             Random random = new Random(k);
             StateModel model = StateModel.of(store);
-            failForce(disk, k);
+            failNthSync(disk, k);
             boolean fatal = false;
             for (int i = 0; i < 40 && !fatal; i++) {
                 WriteBatch batch = new WriteBatch();
@@ -414,72 +420,77 @@ public abstract class FaultContract extends DiskContract {
                 batch.put(StateStoreContract.KEYS, key, key);
                 try {
                     CompletableFuture<Void> future =
-                            store.commit(batch, new Applied(i + 1, 1), Durability.FORCE);
-                    settle(future);
+                            store.commit(batch, new LogPosition(i + 1, 1), Durability.SYNC);
+                    awaitCompletion(future);
                     fatal = future.isCompletedExceptionally();
-                    if (fatal) assertTrue(future.exceptionNow() instanceof StorageException.Fatal);
-                } catch (StorageException.Fatal e) {
+                    if (fatal) {
+                        assertTrue(
+                                future.exceptionNow() instanceof StorageException.FatalException);
+                    }
+                } catch (StorageException.FatalException e) {
                     fatal = true;
                 }
             }
             assertTrue(fatal, "force " + k + " failed and nobody was told");
-            disk.fail((call, path) -> {});
-            assertPoisoned(store);
-            abandon(store);
-            StateStore again = openState(disk.crash(random));
-            again.verify();
-            again.close();
+            disk.injectFaults((operation, path) -> {});
+            assertPermanentlyFailed(store);
+            closeIgnoringFailure(store);
+            StateStore reopened = openState(disk.crash(random));
+            reopened.verify();
+            reopened.close();
         }
     }
 
     /** The next call of each kind works again, and still nothing succeeds. */
-    private static void assertPoisoned(RaftLog log) {
+    private static void assertPermanentlyFailed(RaftLog log) {
         HardState state = new HardState(9, 9, 0);
-        assertThrows(StorageException.Fatal.class, () -> log.append(List.of(), state));
-        assertThrows(StorageException.Fatal.class, () -> log.read(1, 2, 1));
-        assertThrows(StorageException.Fatal.class, () -> log.reset(1 << 20, 9));
-        assertThrows(StorageException.Fatal.class, () -> log.compact(1));
-        assertThrows(StorageException.Fatal.class, log::durableIndex);
-        assertThrows(StorageException.Fatal.class, log::lastIndex);
-        assertThrows(StorageException.Fatal.class, log::hardState);
+        assertThrows(StorageException.FatalException.class, () -> log.append(List.of(), state));
+        assertThrows(StorageException.FatalException.class, () -> log.read(1, 2, 1));
+        assertThrows(StorageException.FatalException.class, () -> log.reset(1 << 20, 9));
+        assertThrows(StorageException.FatalException.class, () -> log.compact(1));
+        assertThrows(StorageException.FatalException.class, log::durableIndex);
+        assertThrows(StorageException.FatalException.class, log::lastIndex);
+        assertThrows(StorageException.FatalException.class, log::hardState);
     }
 
-    private static void assertPoisoned(StateStore store) {
-        Applied far = new Applied(1 << 20, 9);
-        assertThrows(StorageException.Fatal.class, store::view);
-        assertThrows(StorageException.Fatal.class, store::applied);
-        assertThrows(StorageException.Fatal.class, store::durableApplied);
+    private static void assertPermanentlyFailed(StateStore store) {
+        LogPosition futurePosition = new LogPosition(1 << 20, 9);
+        assertThrows(StorageException.FatalException.class, store::view);
+        assertThrows(StorageException.FatalException.class, store::applied);
+        assertThrows(StorageException.FatalException.class, store::durableApplied);
         assertThrows(
-                StorageException.Fatal.class,
-                () -> store.commit(new WriteBatch(), far, Durability.LAZY));
-        assertThrows(StorageException.Fatal.class, () -> store.beginInstall(far).commit());
-        assertThrows(StorageException.Fatal.class, store::defragment);
-        assertThrows(StorageException.Fatal.class, store::verify);
+                StorageException.FatalException.class,
+                () -> store.commit(new WriteBatch(), futurePosition, Durability.LAZY));
+        assertThrows(
+                StorageException.FatalException.class,
+                () -> store.beginInstall(futurePosition).commit());
+        assertThrows(StorageException.FatalException.class, store::defragment);
+        assertThrows(StorageException.FatalException.class, store::verify);
     }
 
     /** The k-th call of a kind, counted from here, fails once. */
-    private static AtomicInteger failOnce(SimulatedDisk disk, Call kind, int k) {
-        AtomicInteger left = new AtomicInteger(k);
-        disk.fail((call, path) -> {
-            if (call == kind && left.getAndDecrement() == 0) {
+    private static AtomicInteger failOnce(SimulatedDisk disk, Operation kind, int k) {
+        AtomicInteger countdown = new AtomicInteger(k);
+        disk.injectFaults((operation, path) -> {
+            if (operation == kind && countdown.getAndDecrement() == 0) {
                 throw new IOException("Input/output error (simulated)");
             }
         });
-        return left;
+        return countdown;
     }
 
     @ParameterizedTest
     @EnumSource
-    void anErrorAtAnyCallLosesNothingOfTheLog(Call call) {
-        Seeds.eachCall(k -> logOutlivesErrorAt(call, k));
+    void logLosesNoAcknowledgedDataAfterIoError(Operation operation) {
+        Seeds.forEachFaultPoint(k -> runLogWithErrorAt(operation, k));
     }
 
     /** False when no call failed, for there were not so many. */
-    private boolean logOutlivesErrorAt(Call call, int k) {
+    private boolean runLogWithErrorAt(Operation operation, int k) {
         SimulatedDisk disk = new SimulatedDisk();
-        AtomicInteger left = failOnce(disk, call, k);
+        AtomicInteger countdown = failOnce(disk, operation, k);
         Random random = new Random(k);
-        StorageTesting env = logEnv(disk);
+        TestStorageEnv env = logEnv(disk);
         LogHistory history = null;
         RaftLog log = null;
         try {
@@ -487,31 +498,31 @@ public abstract class FaultContract extends DiskContract {
             history = new LogHistory(LogModel.of(log));
             for (int step = 0; step < 150; step++) {
                 logStep(log, history, random);
-                if (step % 10 == 0) assertEquals("", history.units.getLast().difference(log));
+                if (step % 10 == 0) assertEquals("", history.states.getLast().difference(log));
             }
-        } catch (StorageException.Fatal e) {
-            if (log != null) assertPoisoned(log);
+        } catch (StorageException.FatalException e) {
+            if (log != null) assertPermanentlyFailed(log);
         }
-        if (history != null) history.futures.forEach(DiskContract::settle);
-        if (log != null && !env.reports().isEmpty()) assertPoisoned(log);
-        if (log != null) abandon(log);
-        disk.fail((any, path) -> {});
+        if (history != null) history.futures.forEach(SimulatedDiskContract::awaitCompletion);
+        if (log != null && !env.reportedFailures().isEmpty()) assertPermanentlyFailed(log);
+        if (log != null) closeIgnoringFailure(log);
+        disk.injectFaults((any, path) -> {});
         if (history == null) openLog(disk.crash(random)).close();
-        else recovered(disk.crash(random), history, random);
-        return left.get() < 0;
+        else assertRecovers(disk.crash(random), history, random);
+        return countdown.get() < 0;
     }
 
     @ParameterizedTest
     @EnumSource
-    void anErrorAtAnyCallLosesNothingOfTheState(Call call) {
-        Seeds.eachCall(k -> stateOutlivesErrorAt(call, k));
+    void stateLosesNoSyncedDataAfterIoError(Operation operation) {
+        Seeds.forEachFaultPoint(k -> runStateWithErrorAt(operation, k));
     }
 
-    private boolean stateOutlivesErrorAt(Call call, int k) {
+    private boolean runStateWithErrorAt(Operation operation, int k) {
         SimulatedDisk disk = new SimulatedDisk();
-        AtomicInteger left = failOnce(disk, call, k);
+        AtomicInteger countdown = failOnce(disk, operation, k);
         Random random = new Random(k);
-        StorageTesting env = stateEnv(disk);
+        TestStorageEnv env = stateEnv(disk);
         StateHistory history = new StateHistory();
         StateStore store = null;
         try {
@@ -524,100 +535,102 @@ public abstract class FaultContract extends DiskContract {
                                 random,
                                 store,
                                 history.commits::add,
-                                (future, at) -> note(history, future, random));
+                                (future, position) -> recordSync(history, future, random));
                 if (step % 10 == 0) assertEquals("", model.difference(store));
             }
-        } catch (StorageException.Fatal e) {
-            if (store != null) assertPoisoned(store);
+        } catch (StorageException.FatalException e) {
+            if (store != null) assertPermanentlyFailed(store);
         }
-        history.forced.values().forEach(DiskContract::settle);
-        if (store != null && !env.reports().isEmpty()) assertPoisoned(store);
-        if (store != null) abandon(store);
-        disk.fail((any, path) -> {});
+        history.synced.values().forEach(SimulatedDiskContract::awaitCompletion);
+        if (store != null && !env.reportedFailures().isEmpty()) assertPermanentlyFailed(store);
+        if (store != null) closeIgnoringFailure(store);
+        disk.injectFaults((any, path) -> {});
         if (history.commits.isEmpty()) openState(disk.crash(random)).close();
-        else recovered(disk.crash(random), history);
-        return left.get() < 0;
+        else assertRecovers(disk.crash(random), history);
+        return countdown.get() < 0;
     }
 
     // ---- bit flips ----
 
     @Test
     @Tag("T21")
-    void flippedBitsOfTheLogAreNeverServed() {
+    void logNeverReturnsDataWithFlippedBits() {
         SimulatedDisk disk = new SimulatedDisk();
         RaftLog log = openLog(disk);
-        Random fill = new Random(11);
+        Random workload = new Random(11);
         for (int i = 1; i <= 120; i++) {
             RaftLogContract.await(
                     log.append(
-                            List.of(RaftLogContract.entry(i, 1, fill.nextInt(2000))),
+                            List.of(RaftLogContract.entry(i, 1, workload.nextInt(2000))),
                             new HardState(1, 1, i - 1)));
         }
         LogModel model = LogModel.of(log);
         log.close();
-        AtomicInteger lastUnit = new AtomicInteger();
+        AtomicInteger lastBatchLost = new AtomicInteger();
         AtomicInteger detected = new AtomicInteger();
-        Seeds.each(
-                FLIPS,
+        Seeds.forEachSeed(
+                BIT_FLIP_TRIALS,
                 seed -> {
-                    SimulatedDisk damaged = disk.copy();
-                    flipSomewhere(damaged, new Random(seed));
+                    SimulatedDisk corrupted = disk.copy();
+                    flipRandomBit(corrupted, new Random(seed));
                     String difference;
                     try {
-                        RaftLog found = openLog(damaged);
+                        RaftLog reopened = openLog(corrupted);
                         try {
-                            difference = model.difference(found);
+                            difference = model.difference(reopened);
                             // Not to be told from a torn write: the unit that was forced last.
-                            if (found.lastIndex() == 119) {
+                            if (reopened.lastIndex() == 119) {
                                 difference = "";
-                                lastUnit.incrementAndGet();
+                                lastBatchLost.incrementAndGet();
                             }
                         } finally {
-                            found.close();
+                            reopened.close();
                         }
-                    } catch (StorageException.Corruption e) {
+                    } catch (StorageException.CorruptionException e) {
                         detected.incrementAndGet();
                         difference = "";
                     }
                     assertEquals("", difference);
                 });
-        assertTrue(lastUnit.get() < Seeds.scaled(FLIPS) / 10, lastUnit + " hit the last unit");
+        assertTrue(
+                lastBatchLost.get() < Seeds.scaled(BIT_FLIP_TRIALS) / 10,
+                lastBatchLost + " hit the last unit");
     }
 
     @Test
     @Tag("T21")
-    void flippedBitsOfTheStateAreNeverServed() {
+    void stateNeverReturnsDataWithFlippedBits() {
         SimulatedDisk disk = new SimulatedDisk();
         StateStore store = openState(disk);
         Random random = new Random(12);
         StateModel model = StateModel.of(store);
         for (int i = 0; i < 150; i++) model = model.randomStep(random, store);
-        Applied at = new Applied(model.applied().index() + 1, model.applied().term());
-        store.commit(new WriteBatch(), at, Durability.FORCE).join();
-        StateModel last = new StateModel(at, model.spaces());
+        LogPosition position = new LogPosition(model.applied().index() + 1, model.applied().term());
+        store.commit(new WriteBatch(), position, Durability.SYNC).join();
+        StateModel last = new StateModel(position, model.keyspaces());
         store.close();
         AtomicInteger detected = new AtomicInteger();
-        Seeds.each(
-                FLIPS,
+        Seeds.forEachSeed(
+                BIT_FLIP_TRIALS,
                 seed -> {
-                    SimulatedDisk damaged = disk.copy();
-                    flipSomewhere(damaged, new Random(seed));
+                    SimulatedDisk corrupted = disk.copy();
+                    flipRandomBit(corrupted, new Random(seed));
                     try {
-                        StateStore found = openState(damaged);
+                        StateStore reopened = openState(corrupted);
                         try {
-                            assertEquals("", last.difference(found));
-                            found.verify();
+                            assertEquals("", last.difference(reopened));
+                            reopened.verify();
                         } finally {
-                            found.close();
+                            reopened.close();
                         }
-                    } catch (StorageException.Corruption e) {
+                    } catch (StorageException.CorruptionException e) {
                         detected.incrementAndGet();
                     }
                 });
         assertTrue(detected.get() > 0, "no flip was ever noticed");
     }
 
-    private static void flipSomewhere(SimulatedDisk disk, Random random) {
+    private static void flipRandomBit(SimulatedDisk disk, Random random) {
         List<Path> paths = new ArrayList<>();
         disk.files()
                 .forEach((path, size) -> {

@@ -6,15 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.FileIo;
-import io.quorate.spi.storage.Identity;
+import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
-import io.quorate.spi.storage.tck.SimulatedDisk.Call;
+import io.quorate.spi.storage.tck.SimulatedDisk.Operation;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,45 +32,45 @@ import java.util.concurrent.atomic.AtomicInteger;
  * disk is full: it refuses with NoSpace as often as it is asked, loses nothing, reports nothing,
  * and goes on by itself when there is room.
  */
-public abstract class FullDiskContract extends DiskContract {
+public abstract class FullDiskContract extends SimulatedDiskContract {
     /** How often the full disk is tried again. */
-    private static final int REFUSALS = 5;
+    private static final int ATTEMPTS = 5;
 
     /** From the k-th on, calls that need space find none. */
-    private static void fillUpAfter(SimulatedDisk disk, int k) {
-        AtomicInteger left = new AtomicInteger(k);
-        disk.fail((call, path) -> {
-            if (call.allocates() && left.getAndDecrement() <= 0) throw full();
+    private static void failAllocationsAfter(SimulatedDisk disk, int k) {
+        AtomicInteger countdown = new AtomicInteger(k);
+        disk.injectFaults((operation, path) -> {
+            if (operation.allocates() && countdown.getAndDecrement() <= 0) throw diskFull();
         });
     }
 
     /** No write finds space, as on a file system that copies what is overwritten. */
-    private static void refuseWrites(SimulatedDisk disk) {
-        disk.fail((call, path) -> {
-            if (call.allocates() || call == Call.OVERWRITE) throw full();
+    private static void failAllWrites(SimulatedDisk disk) {
+        disk.injectFaults((operation, path) -> {
+            if (operation.allocates() || operation == Operation.OVERWRITE) throw diskFull();
         });
     }
 
-    private static void makeRoom(SimulatedDisk disk) {
-        disk.fail((call, path) -> {});
+    private static void freeSpace(SimulatedDisk disk) {
+        disk.injectFaults((operation, path) -> {});
     }
 
-    private static FileIo.OutOfSpace full() {
-        return new FileIo.OutOfSpace("no space (simulated)", null);
+    private static FileIo.DiskFullException diskFull() {
+        return new FileIo.DiskFullException("no space (simulated)", null);
     }
 
     /** The k-th call of a kind finds no space, counted from here; the next one does. */
-    private static AtomicInteger refuseOnce(SimulatedDisk disk, Call kind, int k) {
-        AtomicInteger left = new AtomicInteger(k);
-        disk.fail((call, path) -> {
-            if (call == kind && left.getAndDecrement() == 0) throw full();
+    private static AtomicInteger failOnce(SimulatedDisk disk, Operation kind, int k) {
+        AtomicInteger countdown = new AtomicInteger(k);
+        disk.injectFaults((operation, path) -> {
+            if (operation == kind && countdown.getAndDecrement() == 0) throw diskFull();
         });
-        return left;
+        return countdown;
     }
 
     /** Waits for a unit; a full disk may refuse it, and nothing else. */
-    private static void requireDurable(CompletableFuture<Void> future) {
-        settle(future);
+    private static void awaitDurable(CompletableFuture<Void> future) {
+        awaitCompletion(future);
         if (future.isCompletedExceptionally()) throw (StorageException) future.exceptionNow();
     }
 
@@ -78,51 +78,51 @@ public abstract class FullDiskContract extends DiskContract {
 
     @Test
     @Tag("T22")
-    void logWithoutSpaceTakesNothingAndGoesOnWhenThereIs() {
+    void logRejectsAppendsOnFullDiskAndResumes() {
         for (int k = 0; k < 12; k++) {
             SimulatedDisk disk = new SimulatedDisk();
             RaftLog log = openLog(disk);
             fillLog(log, 3);
-            fillUpAfter(disk, k);
+            failAllocationsAfter(disk, k);
             LogModel before = LogModel.of(log);
-            StorageException refused = null;
-            for (int i = 0; i < 400 && refused == null; i++) {
+            StorageException failure = null;
+            for (int i = 0; i < 400 && failure == null; i++) {
                 before = LogModel.of(log);
-                refused = append(log, 3000);
+                failure = tryAppend(log, 3000);
             }
-            assertNotNull(refused, "the log grew without end on a full disk");
-            assertRefusesAppends(log, before);
-            makeRoom(disk);
-            assertGoesOn(log, disk);
+            assertNotNull(failure, "the log grew without end on a full disk");
+            assertRejectsAppends(log, before);
+            freeSpace(disk);
+            assertResumes(log, disk);
         }
     }
 
     @Test
     @Tag("T22")
-    void logThatCannotWriteTakesUnitsBack() {
+    void logRollsBackBatchesWhenWritesFail() {
         SimulatedDisk disk = new SimulatedDisk();
         RaftLog log = openLog(disk);
         fillLog(log, 3);
         LogModel before = LogModel.of(log);
-        refuseWrites(disk);
-        assertRefusesAppends(log, before);
-        makeRoom(disk);
-        assertGoesOn(log, disk);
+        failAllWrites(disk);
+        assertRejectsAppends(log, before);
+        freeSpace(disk);
+        assertResumes(log, disk);
     }
 
     @ParameterizedTest
     @EnumSource(names = {"CREATE", "OVERWRITE", "EXTEND", "PREALLOCATE", "RENAME"})
     @Tag("T22")
-    void noSpaceAtAnyCallTakesNothingOfTheLog(Call call) {
-        Seeds.eachCall(k -> logOutlivesNoSpaceAt(call, k));
+    void failedLogOperationHasNoEffectOnFullDisk(Operation operation) {
+        Seeds.forEachFaultPoint(k -> runLogWithNoSpaceAt(operation, k));
     }
 
     /** False when no call was refused, for there were not so many. */
-    private boolean logOutlivesNoSpaceAt(Call call, int k) {
+    private boolean runLogWithNoSpaceAt(Operation operation, int k) {
         SimulatedDisk disk = new SimulatedDisk();
-        StorageTesting env = logEnv(disk);
+        TestStorageEnv env = logEnv(disk);
         RaftLog log = openLog(env);
-        AtomicInteger left = refuseOnce(disk, call, k);
+        AtomicInteger countdown = failOnce(disk, operation, k);
         Random random = new Random(k);
         LogModel model = LogModel.of(log);
         for (int step = 0; step < 150; step++) {
@@ -130,150 +130,150 @@ public abstract class FullDiskContract extends DiskContract {
             try {
                 model =
                         before.randomStep(
-                                random, log, ignored -> {}, FullDiskContract::requireDurable);
-            } catch (StorageException.NoSpace e) {
+                                random, log, ignored -> {}, FullDiskContract::awaitDurable);
+            } catch (StorageException.NoSpaceException e) {
                 assertEquals("", before.difference(log));
             }
         }
         model.assertMatches(log);
-        assertEquals(List.of(), env.reports());
-        SimulatedDisk leftBehind = disk.crash(random);
-        abandon(log);
-        RaftLog again = openLog(leftBehind);
-        assertEquals("", model.difference(again));
-        again.close();
-        return left.get() < 0;
+        assertEquals(List.of(), env.reportedFailures());
+        SimulatedDisk crashedDisk = disk.crash(random);
+        closeIgnoringFailure(log);
+        RaftLog reopened = openLog(crashedDisk);
+        assertEquals("", model.difference(reopened));
+        reopened.close();
+        return countdown.get() < 0;
     }
 
-    private static void assertRefusesAppends(RaftLog log, LogModel before) {
-        for (int i = 0; i < REFUSALS; i++) {
-            assertInstanceOf(StorageException.NoSpace.class, append(log, 3000));
+    private static void assertRejectsAppends(RaftLog log, LogModel before) {
+        for (int i = 0; i < ATTEMPTS; i++) {
+            assertInstanceOf(StorageException.NoSpaceException.class, tryAppend(log, 3000));
             assertEquals("", before.difference(log));
             assertEquals(log.lastIndex(), log.durableIndex());
         }
     }
 
     /** Appends more and finds all of it after the next open. */
-    private void assertGoesOn(RaftLog log, SimulatedDisk disk) {
+    private void assertResumes(RaftLog log, SimulatedDisk disk) {
         fillLog(log, 40);
         LogModel after = LogModel.of(log);
         log.close();
-        RaftLog again = openLog(disk);
-        assertEquals("", after.difference(again));
-        again.close();
+        RaftLog reopened = openLog(disk);
+        assertEquals("", after.difference(reopened));
+        reopened.close();
     }
 
     @Test
     @Tag("T22")
-    void aResetWithoutSpaceLeavesTheLogAsItWas() {
+    void resetOnFullDiskLeavesLogUnchanged() {
         SimulatedDisk disk = new SimulatedDisk();
         RaftLog log = openLog(disk);
         fillLog(log, 20);
         LogModel before = LogModel.of(log);
-        refuseWrites(disk);
-        for (int i = 0; i < REFUSALS; i++) {
-            assertThrows(StorageException.NoSpace.class, () -> log.reset(500, 4));
+        failAllWrites(disk);
+        for (int i = 0; i < ATTEMPTS; i++) {
+            assertThrows(StorageException.NoSpaceException.class, () -> log.reset(500, 4));
             assertEquals("", before.difference(log));
             assertEquals(20, log.durableIndex());
         }
-        makeRoom(disk);
+        freeSpace(disk);
         fillLog(log, 1);
         assertEquals(21, log.durableIndex());
         log.reset(500, 4);
         assertEquals(500, log.baseIndex());
-        assertGoesOn(log, disk);
+        assertResumes(log, disk);
     }
 
     @Test
     @Tag("T22")
-    void anIdentityWithoutSpaceIsNotTaken() {
+    void initializeOnFullDiskLeavesLogUninitialized() {
         SimulatedDisk disk = new SimulatedDisk();
         RaftLog log = openLog(disk);
         fillLog(log, 1);
-        Identity identity = new Identity(3, -4);
+        LogIdentity identity = new LogIdentity(3, -4);
         LogModel before = LogModel.of(log);
-        refuseWrites(disk);
-        for (int i = 0; i < REFUSALS; i++) {
-            assertThrows(StorageException.NoSpace.class, () -> log.initialize(identity));
+        failAllWrites(disk);
+        for (int i = 0; i < ATTEMPTS; i++) {
+            assertThrows(StorageException.NoSpaceException.class, () -> log.initialize(identity));
             assertEquals("", before.difference(log));
         }
-        makeRoom(disk);
+        freeSpace(disk);
         log.initialize(identity);
         assertEquals(identity, log.identity());
-        assertGoesOn(log, disk);
+        assertResumes(log, disk);
     }
 
     @Test
     @Tag("T22")
-    void compactionNeedsNoSpaceAndNoReport() {
+    void compactSucceedsOnFullDisk() {
         SimulatedDisk disk = new SimulatedDisk();
-        StorageTesting env = logEnv(disk);
+        TestStorageEnv env = logEnv(disk);
         RaftLog log = openLog(env);
         fillLog(log, 40);
-        refuseWrites(disk);
-        for (int i = 1; i <= REFUSALS; i++) {
+        failAllWrites(disk);
+        for (int i = 1; i <= ATTEMPTS; i++) {
             log.compact(5L * i);
             assertEquals(5L * i, log.baseIndex());
-            assertInstanceOf(StorageException.NoSpace.class, append(log, 3000));
+            assertInstanceOf(StorageException.NoSpaceException.class, tryAppend(log, 3000));
             assertEquals(40, log.durableIndex());
         }
-        makeRoom(disk);
+        freeSpace(disk);
         log.compact(30);
-        assertGoesOn(log, disk);
-        assertEquals(List.of(), env.reports());
+        assertResumes(log, disk);
+        assertEquals(List.of(), env.reportedFailures());
     }
 
     // ---- the state ----
 
     @Test
     @Tag("T22")
-    void stateWithoutSpaceStaysReadableAndGoesOnWhenThereIs() {
+    void stateStaysReadableOnFullDiskAndResumes() {
         for (int k = 0; k < 10; k++) {
             SimulatedDisk disk = new SimulatedDisk();
-            StorageTesting env = stateEnv(disk);
+            TestStorageEnv env = stateEnv(disk);
             StateStore store = openState(env);
             Random random = new Random(k);
             StateModel model = StateModel.of(store);
             for (int i = 0; i < 20; i++) model = model.randomStep(random, store);
-            fillUpAfter(disk, k);
-            int refusals = 0;
-            for (int i = 0; i < 60 && refusals < REFUSALS; i++) {
-                Applied next = next(model);
+            failAllocationsAfter(disk, k);
+            int failures = 0;
+            for (int i = 0; i < 60 && failures < ATTEMPTS; i++) {
+                LogPosition next = nextPosition(model);
                 try {
-                    if (!force(store, new WriteBatch(), next)) refusals++;
-                } catch (StorageException.NoSpace e) {
-                    refusals++;
+                    if (!commitAndSync(store, new WriteBatch(), next)) failures++;
+                } catch (StorageException.NoSpaceException e) {
+                    failures++;
                     continue; // with nothing taken
                 }
-                model = new StateModel(next, model.spaces());
+                model = new StateModel(next, model.keyspaces());
             }
-            assertEquals(REFUSALS, refusals, "forced on a full disk");
+            assertEquals(ATTEMPTS, failures, "forced on a full disk");
             model.assertMatches(store, random);
-            makeRoom(disk);
+            freeSpace(disk);
             for (int i = 0; i < 20; i++) model = model.randomStep(random, store);
-            model = new StateModel(next(model), model.spaces());
-            assertTrue(force(store, new WriteBatch(), model.applied()));
+            model = new StateModel(nextPosition(model), model.keyspaces());
+            assertTrue(commitAndSync(store, new WriteBatch(), model.applied()));
             store.close();
-            assertEquals(List.of(), env.reports());
-            StateStore again = openState(disk);
-            model.assertMatches(again, random);
-            again.close();
+            assertEquals(List.of(), env.reportedFailures());
+            StateStore reopened = openState(disk);
+            model.assertMatches(reopened, random);
+            reopened.close();
         }
     }
 
     @ParameterizedTest
     @EnumSource(names = {"CREATE", "OVERWRITE", "EXTEND", "PREALLOCATE", "RENAME"})
     @Tag("T22")
-    void noSpaceAtAnyCallTakesNothingOfTheState(Call call) {
-        Seeds.eachCall(k -> stateOutlivesNoSpaceAt(call, k));
+    void failedStateOperationHasNoEffectOnFullDisk(Operation operation) {
+        Seeds.forEachFaultPoint(k -> runStateWithNoSpaceAt(operation, k));
     }
 
-    /** Commits, forces, defragmentations and installs; false as {@link #logOutlivesNoSpaceAt}. */
-    private boolean stateOutlivesNoSpaceAt(Call call, int k) {
+    /** Commits, forces, defragmentations and installs; false as {@link #runLogWithNoSpaceAt}. */
+    private boolean runStateWithNoSpaceAt(Operation operation, int k) {
         SimulatedDisk disk = new SimulatedDisk();
-        StorageTesting env = stateEnv(disk);
+        TestStorageEnv env = stateEnv(disk);
         StateStore store = openState(env);
-        AtomicInteger left = refuseOnce(disk, call, k);
+        AtomicInteger countdown = failOnce(disk, operation, k);
         Random random = new Random(k);
         StateModel model = StateModel.of(store);
         for (int step = 0; step < 150; step++) {
@@ -281,23 +281,26 @@ public abstract class FullDiskContract extends DiskContract {
             try {
                 model =
                         before.randomStep(
-                                random, store, ignored -> {}, (future, at) -> isDurable(future));
-            } catch (StorageException.NoSpace e) {
+                                random,
+                                store,
+                                ignored -> {},
+                                (future, position) -> awaitDurableOrNoSpace(future));
+            } catch (StorageException.NoSpaceException e) {
                 assertEquals("", before.difference(store));
             }
         }
         assertEquals("", model.difference(store));
-        makeRoom(disk);
-        model = new StateModel(next(model), model.spaces());
-        assertTrue(force(store, new WriteBatch(), model.applied()));
-        assertEquals(List.of(), env.reports());
-        SimulatedDisk leftBehind = disk.crash(random);
-        abandon(store);
-        StateStore again = openState(leftBehind);
-        assertEquals("", model.difference(again));
-        again.verify();
-        again.close();
-        return left.get() < 0;
+        freeSpace(disk);
+        model = new StateModel(nextPosition(model), model.keyspaces());
+        assertTrue(commitAndSync(store, new WriteBatch(), model.applied()));
+        assertEquals(List.of(), env.reportedFailures());
+        SimulatedDisk crashedDisk = disk.crash(random);
+        closeIgnoringFailure(store);
+        StateStore reopened = openState(crashedDisk);
+        assertEquals("", model.difference(reopened));
+        reopened.verify();
+        reopened.close();
+        return countdown.get() < 0;
     }
 
     /**
@@ -306,13 +309,13 @@ public abstract class FullDiskContract extends DiskContract {
      */
     @Test
     @Tag("T22")
-    void backgroundWorkWithoutSpaceWaitsAndIsNotReported() {
+    void backgroundWorkIsDeferredOnFullDisk() {
         SimulatedDisk disk = new SimulatedDisk();
-        StorageTesting env = stateEnv(disk);
+        TestStorageEnv env = stateEnv(disk);
         StateStore store = openState(env);
         Random random = new Random(6);
         StateModel model = StateModel.of(store);
-        for (int life = 0; life < 3; life++) {
+        for (int incarnation = 0; incarnation < 3; incarnation++) {
             for (int i = 0; i < 12; i++) {
                 byte[] key = {(byte) i};
                 byte[] value = new byte[100_000];
@@ -320,52 +323,52 @@ public abstract class FullDiskContract extends DiskContract {
                 WriteBatch batch = new WriteBatch();
                 batch.put(StateStoreContract.KEYS, key, value);
                 model = model.with(StateStoreContract.KEYS, key, value);
-                forceOnceThereIsRoom(disk, store, batch, model.applied());
+                commitWithLimitedSpace(disk, store, batch, model.applied());
             }
             model.assertMatches(store, random);
             store.close();
             store = openState(env);
         }
-        disk.capacity(Long.MAX_VALUE);
+        disk.setCapacity(Long.MAX_VALUE);
         store.defragment();
         model.assertMatches(store, random);
         store.close();
-        assertEquals(List.of(), env.reports());
+        assertEquals(List.of(), env.reportedFailures());
     }
 
     /**
      * What works in the background may have taken the room, and keep it until the next force: then
      * somebody makes some more.
      */
-    private static void forceOnceThereIsRoom(
-            SimulatedDisk disk, StateStore store, WriteBatch batch, Applied at) {
-        long giveUp = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
-        WriteBatch left = batch;
+    private static void commitWithLimitedSpace(
+            SimulatedDisk disk, StateStore store, WriteBatch batch, LogPosition position) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        WriteBatch pending = batch;
         while (true) {
-            disk.capacity(disk.totalBytes() + 200_000);
+            disk.setCapacity(disk.totalBytes() + 200_000);
             try {
-                if (force(store, left, at)) return;
-                left = new WriteBatch(); // it is visible, and any later force is for all
-            } catch (StorageException.NoSpace e) {
+                if (commitAndSync(store, pending, position)) return;
+                pending = new WriteBatch(); // it is visible, and any later force is for all
+            } catch (StorageException.NoSpaceException e) {
                 // Nothing was taken.
             }
-            assertTrue(System.nanoTime() < giveUp, "no room for a commit");
+            assertTrue(System.nanoTime() < deadline, "no room for a commit");
         }
     }
 
-    private static Applied next(StateModel model) {
-        return new Applied(model.applied().index() + 1, model.applied().term());
+    private static LogPosition nextPosition(StateModel model) {
+        return new LogPosition(model.applied().index() + 1, model.applied().term());
     }
 
     /** Whether the batch is durable; it is visible in any case. */
-    private static boolean force(StateStore store, WriteBatch batch, Applied at) {
-        return isDurable(store.commit(batch, at, Durability.FORCE));
+    private static boolean commitAndSync(StateStore store, WriteBatch batch, LogPosition position) {
+        return awaitDurableOrNoSpace(store.commit(batch, position, Durability.SYNC));
     }
 
-    private static boolean isDurable(CompletableFuture<Void> future) {
-        settle(future);
+    private static boolean awaitDurableOrNoSpace(CompletableFuture<Void> future) {
+        awaitCompletion(future);
         if (!future.isCompletedExceptionally()) return true;
-        assertInstanceOf(StorageException.NoSpace.class, future.exceptionNow());
+        assertInstanceOf(StorageException.NoSpaceException.class, future.exceptionNow());
         return false;
     }
 }

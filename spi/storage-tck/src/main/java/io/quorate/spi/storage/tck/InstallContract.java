@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
@@ -35,8 +35,8 @@ import java.util.stream.Stream;
 public abstract class InstallContract {
     static final int VALUE_BYTES = 8 << 10;
     static final int HEAP_MIB = 48;
-    static final long OLD = 3;
-    static final long NEW = 1000;
+    static final long OLD_INDEX = 3;
+    static final long NEW_INDEX = 1000;
 
     @TempDir Path directory;
 
@@ -44,30 +44,31 @@ public abstract class InstallContract {
     protected abstract StorageProvider provider();
 
     /** Settings that fit a heap of {@value #HEAP_MIB} MiB. */
-    protected Map<String, String> smallHeap() {
+    protected Map<String, String> smallHeapSettings() {
         return Map.of();
     }
 
     @BeforeEach
-    final void needsAStateOutsideTheHeap() {
+    final void assumeStateIsOnDisk() {
         assumeTrue(provider().parts().contains(StorageProvider.Part.STATE), "holds no state");
         assumeFalse(provider().capabilities().stateInHeap(), "holds its state in the heap");
     }
 
-    private static long values() {
+    private static long recordCount() {
         return (96L << 20) / VALUE_BYTES * Seeds.scaled(1);
     }
 
     private StateStore open() {
-        return provider().openState(StorageTesting.env(directory).with(smallHeap()));
+        return provider()
+                .openState(TestStorageEnv.forDirectory(directory).with(smallHeapSettings()));
     }
 
-    private void writeOld() {
+    private void writeOldState() {
         StateStore store = open();
-        for (long i = 1; i <= OLD; i++) {
+        for (long i = 1; i <= OLD_INDEX; i++) {
             WriteBatch batch = new WriteBatch();
-            batch.put(StateStoreContract.KEYS, KilledChild.key(i), KilledChild.data(i));
-            store.commit(batch, new Applied(i, 1), Durability.FORCE).join();
+            batch.put(StateStoreContract.KEYS, WriterProcess.key(i), WriterProcess.data(i));
+            store.commit(batch, new LogPosition(i, 1), Durability.SYNC).join();
         }
         store.close();
     }
@@ -79,31 +80,31 @@ public abstract class InstallContract {
     }
 
     @Test
-    void aStateLargerThanTheHeapIsInstalled() throws Exception {
-        writeOld();
-        KilledChild child = start();
-        assertEquals(0, child.waitForEnd(), "the child failed: see its errors");
-        assertTrue(isNew());
+    void installsSnapshotLargerThanHeap() throws Exception {
+        writeOldState();
+        WriterProcess child = startInstall();
+        assertEquals(0, child.waitForExit(), "the child failed: see its errors");
+        assertTrue(verifyAndCheckInstalled());
     }
 
     @Test
     @Tag("T4")
-    void aKilledInstallLeavesTheOldStateOrTheNew() throws Exception {
-        writeOld();
+    void killedInstallLeavesOldOrNewState() throws Exception {
+        writeOldState();
         long before = diskBytes();
         Random random = new Random();
         for (int i = 0; i < 6; i++) {
-            KilledChild child = start();
+            WriterProcess child = startInstall();
             // The child prints a line for each hundredth part, one when it commits, and one after.
             child.killAfterLines(i < 3 ? 1 + random.nextInt(100) : 101);
-            if (isNew()) return;
+            if (verifyAndCheckInstalled()) return;
             assertTrue(diskBytes() < before + (1 << 20), "leftovers: " + diskBytes());
         }
     }
 
-    private KilledChild start() throws IOException {
-        return KilledChild.start(
-                provider(), "install:" + values(), directory, smallHeap(), HEAP_MIB);
+    private WriterProcess startInstall() throws IOException {
+        return WriterProcess.start(
+                provider(), "install:" + recordCount(), directory, smallHeapSettings(), HEAP_MIB);
     }
 
     private long diskBytes() throws IOException {
@@ -115,22 +116,25 @@ public abstract class InstallContract {
     }
 
     /** Checks every key of whichever state is there. */
-    private boolean isNew() {
+    private boolean verifyAndCheckInstalled() {
         StateStore store = open();
         try (ReadView view = store.view();
                 Cursor cursor = view.cursor(StateStoreContract.KEYS, null, null, false)) {
-            boolean isNew = view.applied().index() >= NEW;
-            long count = isNew ? values() : OLD;
+            boolean installed = view.applied().index() >= NEW_INDEX;
+            long count = installed ? recordCount() : OLD_INDEX;
             for (long i = 1; i <= count; i++) {
                 assertTrue(cursor.next(), "key " + i + " is missing");
-                assertArrayEquals(KilledChild.key(i), cursor.key());
-                assertArrayEquals(isNew ? value(i) : KilledChild.data(i), cursor.value());
+                assertArrayEquals(WriterProcess.key(i), cursor.key());
+                assertArrayEquals(installed ? value(i) : WriterProcess.data(i), cursor.value());
             }
             assertTrue(!cursor.next(), "keys too many");
-            try (Cursor late = view.cursor(StateStoreContract.META, null, null, false)) {
-                assertTrue(!isNew || !late.next(), "a commit to the old state is in the new one");
+            try (Cursor concurrentWrites =
+                    view.cursor(StateStoreContract.META, null, null, false)) {
+                assertTrue(
+                        !installed || !concurrentWrites.next(),
+                        "a commit to the old state is in the new one");
             }
-            return isNew;
+            return installed;
         } finally {
             store.close();
         }

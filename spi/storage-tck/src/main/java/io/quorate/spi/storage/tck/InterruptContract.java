@@ -3,8 +3,8 @@ package io.quorate.spi.storage.tck;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * closes on an interrupt: what was acknowledged is there after a reopen, and nothing is poisoned.
  */
 public abstract class InterruptContract {
-    private static final int UNITS = 300;
+    private static final int WRITES = 300;
 
     @TempDir Path directory;
 
@@ -36,22 +36,22 @@ public abstract class InterruptContract {
     protected abstract StorageProvider provider();
 
     /** Settings that make files of a half small. */
-    protected Map<String, String> small(Part part) {
+    protected Map<String, String> smallFileSettings(Part part) {
         return Map.of();
     }
 
-    private StorageTesting env(Part part) {
-        return StorageTesting.env(directory).with(small(part));
+    private TestStorageEnv env(Part part) {
+        return TestStorageEnv.forDirectory(directory).with(smallFileSettings(part));
     }
 
     /** Interrupts this thread, at no particular moments, as long as the body runs. */
-    private static void underFire(Runnable body) throws InterruptedException {
+    private static void runWithInterrupts(Runnable body) throws InterruptedException {
         Thread target = Thread.currentThread();
-        AtomicBoolean over = new AtomicBoolean();
+        AtomicBoolean done = new AtomicBoolean();
         Thread interrupter =
                 Thread.ofPlatform()
                         .start(() -> {
-                            while (!over.get()) {
+                            while (!done.get()) {
                                 target.interrupt();
                                 Thread.onSpinWait();
                             }
@@ -60,7 +60,7 @@ public abstract class InterruptContract {
             while (!target.isInterrupted()) Thread.onSpinWait();
             body.run();
         } finally {
-            over.set(true);
+            done.set(true);
             while (interrupter.isAlive()) {
                 Thread.interrupted();
                 try {
@@ -74,11 +74,11 @@ public abstract class InterruptContract {
     }
 
     @Test
-    void acknowledgedUnitsSurviveInterruptsOfTheAppender() throws InterruptedException {
+    void acknowledgedAppendsSurviveInterrupts() throws InterruptedException {
         Assumptions.assumeTrue(provider().parts().contains(Part.LOG), "holds no log");
         RaftLog log = provider().openLog(env(Part.LOG));
-        underFire(() -> {
-            for (int i = 1; i <= UNITS; i++) {
+        runWithInterrupts(() -> {
+            for (int i = 1; i <= WRITES; i++) {
                 CompletableFuture<Void> future =
                         log.append(java.util.List.of(RaftLogContract.entry(i, 1, 300)), null);
                 if (i % 7 == 0) future.join();
@@ -89,36 +89,36 @@ public abstract class InterruptContract {
             }
         });
         log.close();
-        RaftLog again = provider().openLog(env(Part.LOG));
-        assertEquals(UNITS, again.lastIndex());
-        again.close();
+        RaftLog reopened = provider().openLog(env(Part.LOG));
+        assertEquals(WRITES, reopened.lastIndex());
+        reopened.close();
     }
 
     @Test
-    void forcedCommitsSurviveInterruptsOfTheCommitter() throws InterruptedException {
+    void syncedCommitsSurviveInterrupts() throws InterruptedException {
         Assumptions.assumeTrue(provider().parts().contains(Part.STATE), "holds no state");
         StateStore store = provider().openState(env(Part.STATE));
         byte[] value = new byte[2000];
         new Random(3).nextBytes(value);
-        underFire(() -> {
-            for (int i = 1; i <= UNITS; i++) {
+        runWithInterrupts(() -> {
+            for (int i = 1; i <= WRITES; i++) {
                 WriteBatch batch = new WriteBatch();
-                batch.put(StateStoreContract.KEYS, KilledChild.key(i), value);
-                boolean force = i % 20 == 0;
-                store.commit(batch, new Applied(i, 1), force ? Durability.FORCE : Durability.LAZY)
+                batch.put(StateStoreContract.KEYS, WriterProcess.key(i), value);
+                boolean sync = i % 20 == 0;
+                store.commit(batch, new LogPosition(i, 1), sync ? Durability.SYNC : Durability.LAZY)
                         .join();
                 if (i % 30 == 0) {
                     try (ReadView view = store.view()) {
-                        byte[] key = KilledChild.key(i / 2);
+                        byte[] key = WriterProcess.key(i / 2);
                         assertArrayEquals(value, view.get(StateStoreContract.KEYS, key));
                     }
                 }
             }
         });
         store.close();
-        StateStore again = provider().openState(env(Part.STATE));
-        assertEquals(UNITS, again.applied().index());
-        again.verify();
-        again.close();
+        StateStore reopened = provider().openState(env(Part.STATE));
+        assertEquals(WRITES, reopened.applied().index());
+        reopened.verify();
+        reopened.close();
     }
 }

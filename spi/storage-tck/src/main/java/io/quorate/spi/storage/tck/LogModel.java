@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.spi.storage.HardState;
-import io.quorate.spi.storage.Identity;
 import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
 
 import java.util.ArrayList;
@@ -18,15 +18,15 @@ import java.util.function.Consumer;
  * What a log should hold after a unit: the oracle of the random tests. Immutable.
  *
  * @param base index before the first of {@code entries}, which are all that a crash may bring back
- * @param baseMax how far compaction went
+ * @param compactedIndex how far compaction went
  */
 record LogModel(
         long base,
         long baseTerm,
-        long baseMax,
+        long compactedIndex,
         List<LogEntry> entries,
         HardState hardState,
-        Identity identity) {
+        LogIdentity identity) {
 
     static LogModel of(RaftLog log) {
         long base = log.baseIndex();
@@ -34,7 +34,7 @@ record LogModel(
         return new LogModel(base, log.baseTerm(), base, entries, log.hardState(), log.identity());
     }
 
-    long last() {
+    long lastIndex() {
         return base + entries.size();
     }
 
@@ -50,11 +50,12 @@ record LogModel(
             next.addAll(added);
         }
         HardState state = stateOrNull == null ? hardState : stateOrNull;
-        return new LogModel(base, baseTerm, baseMax, next, state, identity);
+        return new LogModel(base, baseTerm, compactedIndex, next, state, identity);
     }
 
     LogModel compact(long index) {
-        return new LogModel(base, baseTerm, Math.max(baseMax, index), entries, hardState, identity);
+        return new LogModel(
+                base, baseTerm, Math.max(compactedIndex, index), entries, hardState, identity);
     }
 
     LogModel reset(long index, long term) {
@@ -63,8 +64,8 @@ record LogModel(
         return new LogModel(index, term, index, List.of(), state, identity);
     }
 
-    LogModel initialize(Identity given) {
-        return new LogModel(base, baseTerm, baseMax, entries, hardState, given);
+    LogModel initialize(LogIdentity newIdentity) {
+        return new LogModel(base, baseTerm, compactedIndex, entries, hardState, newIdentity);
     }
 
     /** Does something that is allowed to the log and says what it should hold then. */
@@ -73,49 +74,50 @@ record LogModel(
     }
 
     /**
-     * @param attempt gets what the log should hold, before the log is asked
-     * @param pending gets the future of a unit; the caller chooses when to wait for it
+     * @param onAttempt gets what the log should hold, before the log is asked
+     * @param onAppend gets the future of a unit; the caller chooses when to wait for it
      */
     LogModel randomStep(
             Random random,
             RaftLog log,
-            Consumer<LogModel> attempt,
-            Consumer<CompletableFuture<Void>> pending) {
-        int dice = random.nextInt(100);
-        if (dice < 2) {
-            long index = last() + random.nextInt(5);
+            Consumer<LogModel> onAttempt,
+            Consumer<CompletableFuture<Void>> onAppend) {
+        int roll = random.nextInt(100);
+        if (roll < 2) {
+            long index = lastIndex() + random.nextInt(5);
             LogModel next = reset(index, hardState.term());
-            attempt.accept(next);
+            onAttempt.accept(next);
             log.reset(index, hardState.term());
             return next;
         }
-        if (dice < 10 && log.durableIndex() > baseMax) {
+        if (roll < 10 && log.durableIndex() > compactedIndex) {
             long durable = Math.min(log.durableIndex(), hardState.commit());
-            if (durable > baseMax) {
-                long index = baseMax + 1 + random.nextLong(durable - baseMax);
+            if (durable > compactedIndex) {
+                long index = compactedIndex + 1 + random.nextLong(durable - compactedIndex);
                 LogModel next = compact(index);
-                attempt.accept(next);
+                onAttempt.accept(next);
                 log.compact(index);
                 return next;
             }
         }
         HardState state = random.nextInt(3) == 0 ? randomState(random) : null;
-        List<LogEntry> added = dice < 20 ? List.of() : randomEntries(random);
+        List<LogEntry> added = roll < 20 ? List.of() : randomEntries(random);
         if (added.isEmpty() && state == null) return this;
         LogModel next = append(added, state);
-        attempt.accept(next);
-        pending.accept(log.append(added, state));
+        onAttempt.accept(next);
+        onAppend.accept(log.append(added, state));
         return next;
     }
 
     private HardState randomState(Random random) {
-        long reach = Math.max(hardState.commit(), Math.min(last(), hardState.commit() + 3));
-        return new HardState(hardState.term() + random.nextInt(2), random.nextInt(4), reach);
+        long commitIndex =
+                Math.max(hardState.commit(), Math.min(lastIndex(), hardState.commit() + 3));
+        return new HardState(hardState.term() + random.nextInt(2), random.nextInt(4), commitIndex);
     }
 
     private List<LogEntry> randomEntries(Random random) {
-        long lowest = Math.max(baseMax, Math.min(hardState.commit(), last())) + 1;
-        long first = last() + 1;
+        long lowest = Math.max(compactedIndex, Math.min(hardState.commit(), lastIndex())) + 1;
+        long first = lastIndex() + 1;
         if (random.nextInt(5) == 0) first -= random.nextLong(first - lowest + 1);
         List<LogEntry> added = new ArrayList<>();
         int count = 1 + random.nextInt(6);
@@ -132,12 +134,17 @@ record LogModel(
     void assertMatches(RaftLog log) {
         String difference = difference(log);
         assertTrue(difference.isEmpty(), difference);
-        assertEquals(baseMax, log.baseIndex());
+        assertEquals(compactedIndex, log.baseIndex());
     }
 
-    /** What differs, empty when nothing does; the base may lie anywhere up to {@link #baseMax}. */
+    /**
+     * What differs, empty when nothing does; the base may lie anywhere up to {@link
+     * #compactedIndex}.
+     */
     String difference(RaftLog log) {
-        if (log.lastIndex() != last()) return "last index " + log.lastIndex() + ", not " + last();
+        if (log.lastIndex() != lastIndex()) {
+            return "last index " + log.lastIndex() + ", not " + lastIndex();
+        }
         if (!log.hardState().equals(hardState)) {
             return "hard state " + log.hardState() + ", not " + hardState;
         }
@@ -145,14 +152,14 @@ record LogModel(
             return "identity " + log.identity() + ", not " + identity;
         }
         long start = log.baseIndex();
-        if (start > baseMax || start < base) {
-            return "base " + start + ", not in [" + base + ", " + baseMax + "]";
+        if (start > compactedIndex || start < base) {
+            return "base " + start + ", not in [" + base + ", " + compactedIndex + "]";
         }
         if (log.term(start) != term(start)) return "base term " + log.term(start);
-        List<LogEntry> found = log.read(start + 1, last() + 1, Long.MAX_VALUE);
+        List<LogEntry> actual = log.read(start + 1, lastIndex() + 1, Long.MAX_VALUE);
         List<LogEntry> expected = entries.subList((int) (start - base), entries.size());
         try {
-            RaftLogContract.assertSame(expected, found);
+            RaftLogContract.assertEntriesEqual(expected, actual);
         } catch (AssertionError e) {
             return e.toString();
         }

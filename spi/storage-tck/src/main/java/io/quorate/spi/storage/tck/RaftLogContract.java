@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.spi.storage.HardState;
-import io.quorate.spi.storage.Identity;
 import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
@@ -32,7 +32,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** The laws of {@link RaftLog} inside one life of a log. A provider subclasses this. */
 public abstract class RaftLogContract {
-    private static final long WAIT_SECONDS = 60;
+    private static final long TIMEOUT_SECONDS = 60;
 
     @TempDir Path directory;
     private RaftLog log;
@@ -41,14 +41,14 @@ public abstract class RaftLogContract {
     protected abstract StorageProvider provider();
 
     /** Settings that make files small, so that a test sees many of them. */
-    protected Map<String, String> smallFiles() {
+    protected Map<String, String> smallFileSettings() {
         return Map.of();
     }
 
     @BeforeEach
     void openLog() {
         assumeTrue(provider().parts().contains(StorageProvider.Part.LOG), "holds no log");
-        log = provider().openLog(StorageTesting.env(directory).with(smallFiles()));
+        log = provider().openLog(TestStorageEnv.forDirectory(directory).with(smallFileSettings()));
     }
 
     @AfterEach
@@ -69,14 +69,14 @@ public abstract class RaftLogContract {
     }
 
     static void await(CompletableFuture<?> future) {
-        future.orTimeout(WAIT_SECONDS, TimeUnit.SECONDS).join();
+        future.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
     }
 
-    static void assertSame(List<LogEntry> expected, List<LogEntry> found) {
-        assertEquals(expected.size(), found.size());
+    static void assertEntriesEqual(List<LogEntry> expected, List<LogEntry> actual) {
+        assertEquals(expected.size(), actual.size());
         for (int i = 0; i < expected.size(); i++) {
             LogEntry a = expected.get(i);
-            LogEntry b = found.get(i);
+            LogEntry b = actual.get(i);
             assertEquals(a.index(), b.index());
             assertEquals(a.term(), b.term());
             assertEquals(a.type(), b.type());
@@ -102,9 +102,9 @@ public abstract class RaftLogContract {
 
     @Test
     void identityIsWrittenOnce() {
-        log.initialize(new Identity(-5, 7));
-        assertEquals(new Identity(-5, 7), log.identity());
-        assertThrows(IllegalArgumentException.class, () -> log.initialize(new Identity(1, 2)));
+        log.initialize(new LogIdentity(-5, 7));
+        assertEquals(new LogIdentity(-5, 7), log.identity());
+        assertThrows(IllegalArgumentException.class, () -> log.initialize(new LogIdentity(1, 2)));
     }
 
     @Test
@@ -115,8 +115,8 @@ public abstract class RaftLogContract {
         assertEquals(300, log.durableIndex());
         assertEquals(new HardState(2, 9, 0), log.hardState());
         assertEquals(2, log.term(300));
-        assertSame(entries, readAll());
-        assertSame(entries.subList(99, 120), log.read(100, 121, Long.MAX_VALUE));
+        assertEntriesEqual(entries, readAll());
+        assertEntriesEqual(entries.subList(99, 120), log.read(100, 121, Long.MAX_VALUE));
     }
 
     @Test
@@ -130,7 +130,7 @@ public abstract class RaftLogContract {
     }
 
     @Test
-    void hardStateAloneIsAUnit() {
+    void appendsHardStateWithoutEntries() {
         await(log.append(List.of(), new HardState(4, 2, 0)));
         assertEquals(new HardState(4, 2, 0), log.hardState());
         await(log.append(List.of(), null));
@@ -138,11 +138,11 @@ public abstract class RaftLogContract {
     }
 
     @Test
-    void gapsAreRefused() {
+    void appendRejectsGaps() {
         await(log.append(entries(1, 3, 1), null));
         assertThrows(IllegalArgumentException.class, () -> log.append(entries(5, 6, 1), null));
-        List<LogEntry> holed = List.of(entry(4, 1, 1), entry(6, 1, 1));
-        assertThrows(IllegalArgumentException.class, () -> log.append(holed, null));
+        List<LogEntry> withGap = List.of(entry(4, 1, 1), entry(6, 1, 1));
+        assertThrows(IllegalArgumentException.class, () -> log.append(withGap, null));
         assertEquals(3, log.lastIndex());
     }
 
@@ -157,7 +157,7 @@ public abstract class RaftLogContract {
         assertEquals(8, log.durableIndex());
         assertEquals(2, log.term(7));
         assertEquals(1, log.term(6));
-        assertSame(newer, log.read(7, 9, Long.MAX_VALUE));
+        assertEntriesEqual(newer, log.read(7, 9, Long.MAX_VALUE));
     }
 
     @Test
@@ -168,7 +168,7 @@ public abstract class RaftLogContract {
     }
 
     @Test
-    void readsStopAtTheByteLimitButGiveOne() {
+    void readHonorsByteLimitButReturnsAtLeastOneEntry() {
         List<LogEntry> entries = new ArrayList<>();
         for (int i = 1; i <= 10; i++) entries.add(entry(i, 1, 100));
         await(log.append(entries, null));
@@ -179,7 +179,7 @@ public abstract class RaftLogContract {
     }
 
     @Test
-    void readsOutsideAreRefused() {
+    void readRejectsOutOfRangeIndexes() {
         await(log.append(entries(1, 10, 1), new HardState(1, 0, 10)));
         log.compact(4);
         assertThrows(IllegalArgumentException.class, () -> log.read(4, 6, 100));
@@ -189,14 +189,14 @@ public abstract class RaftLogContract {
     }
 
     @Test
-    void compactMovesTheBaseAndKeepsTheRest() {
+    void compactAdvancesBaseAndKeepsLaterEntries() {
         List<LogEntry> entries = entries(1, 100, 3);
         await(log.append(entries, new HardState(3, 0, 100)));
         log.compact(60);
         assertEquals(60, log.baseIndex());
         assertEquals(3, log.baseTerm());
         assertEquals(3, log.term(60));
-        assertSame(entries.subList(60, 100), readAll());
+        assertEntriesEqual(entries.subList(60, 100), readAll());
         log.compact(10);
         assertEquals(60, log.baseIndex());
         log.compact(100);
@@ -206,7 +206,7 @@ public abstract class RaftLogContract {
     }
 
     @Test
-    void resetEmptiesAndKeepsTheVote() {
+    void resetDiscardsEntriesAndKeepsVote() {
         await(log.append(entries(1, 20, 1), new HardState(5, 3, 10)));
         log.reset(500, 4);
         assertEquals(500, log.baseIndex());
@@ -215,25 +215,26 @@ public abstract class RaftLogContract {
         assertEquals(500, log.durableIndex());
         assertEquals(new HardState(5, 3, 500), log.hardState());
         await(log.append(entries(501, 503, 5), null));
-        assertSame(entries(501, 503, 5), readAll());
+        assertEntriesEqual(entries(501, 503, 5), readAll());
     }
 
     @Test
     void futuresCompleteInOrder() {
-        Queue<Integer> early = new ConcurrentLinkedQueue<>();
-        List<CompletableFuture<Void>> all = new ArrayList<>();
+        Queue<Integer> outOfOrder = new ConcurrentLinkedQueue<>();
+        List<CompletableFuture<Void>> callbacks = new ArrayList<>();
         CompletableFuture<Void> before = CompletableFuture.completedFuture(null);
         for (int i = 1; i <= 500; i++) {
             int number = i;
             CompletableFuture<Void> previous = before;
             before = log.append(List.of(entry(i, 1, 64)), null);
-            all.add(
+            callbacks.add(
                     before.thenRun(() -> {
-                        if (!previous.isDone()) early.add(number);
+                        if (!previous.isDone()) outOfOrder.add(number);
                     }));
         }
-        all.forEach(RaftLogContract::await);
-        assertEquals(List.of(), List.copyOf(early), "complete before the unit in front of them");
+        callbacks.forEach(RaftLogContract::await);
+        assertEquals(
+                List.of(), List.copyOf(outOfOrder), "complete before the unit in front of them");
         assertEquals(500, log.durableIndex());
     }
 
@@ -242,60 +243,60 @@ public abstract class RaftLogContract {
      * read.
      */
     @Test
-    void writesComeFromSeveralThreadsInTurn() throws InterruptedException {
+    void acceptsSerializedWritesFromMultipleThreads() throws InterruptedException {
         int threads = 4;
-        int turns = 50;
+        int stepsPerThread = 50;
         Queue<CompletableFuture<Void>> appended = new ConcurrentLinkedQueue<>();
-        Queue<Throwable> wrong = new ConcurrentLinkedQueue<>();
-        AtomicInteger turn = new AtomicInteger();
-        List<Thread> all = new ArrayList<>();
+        Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
+        AtomicInteger step = new AtomicInteger();
+        List<Thread> workers = new ArrayList<>();
         for (int i = 0; i < threads; i++) {
             int number = i;
-            all.add(
+            workers.add(
                     Thread.ofPlatform()
                             .start(() -> {
                                 try {
-                                    while (turn.get() < threads * turns) {
-                                        int now = turn.get();
-                                        if (now % threads == number) {
-                                            takeTurn(now, appended);
-                                            turn.set(now + 1);
+                                    while (step.get() < threads * stepsPerThread) {
+                                        int currentStep = step.get();
+                                        if (currentStep % threads == number) {
+                                            writeStep(currentStep, appended);
+                                            step.set(currentStep + 1);
                                         } else {
-                                            assertTrue(log.lastIndex() >= 3L * now);
+                                            assertTrue(log.lastIndex() >= 3L * currentStep);
                                             assertTrue(log.durableIndex() <= log.lastIndex());
                                         }
                                     }
                                 } catch (Throwable e) {
-                                    wrong.add(e);
+                                    failures.add(e);
                                     // Nobody waits for a turn that does not come.
-                                    turn.set(Integer.MAX_VALUE);
+                                    step.set(Integer.MAX_VALUE);
                                 }
                             }));
         }
-        for (Thread thread : all) thread.join();
-        assertEquals(List.of(), List.copyOf(wrong));
+        for (Thread thread : workers) thread.join();
+        assertEquals(List.of(), List.copyOf(failures));
         appended.forEach(RaftLogContract::await);
-        long last = 3L * threads * turns;
+        long last = 3L * threads * stepsPerThread;
         assertEquals(last, log.durableIndex());
         assertEquals(new HardState(1, 7, last - 3), log.hardState());
         List<LogEntry> kept = entries(last - 2, last, 1);
-        assertSame(kept, log.read(last - 2, last + 1, Long.MAX_VALUE));
+        assertEntriesEqual(kept, log.read(last - 2, last + 1, Long.MAX_VALUE));
     }
 
     @Test
-    void everyWriteMayComeFromAnotherThread() {
-        Identity identity = new Identity(8, 9);
-        inAnotherThread(() -> log.initialize(identity));
-        inAnotherThread(() -> await(log.append(entries(1, 9, 1), new HardState(1, 2, 9))));
-        inAnotherThread(() -> log.compact(4));
-        inAnotherThread(() -> log.reset(30, 2));
-        inAnotherThread(() -> await(log.append(entries(31, 33, 2), null)));
+    void acceptsEachWriteFromDifferentThread() {
+        LogIdentity identity = new LogIdentity(8, 9);
+        runInNewThread(() -> log.initialize(identity));
+        runInNewThread(() -> await(log.append(entries(1, 9, 1), new HardState(1, 2, 9))));
+        runInNewThread(() -> log.compact(4));
+        runInNewThread(() -> log.reset(30, 2));
+        runInNewThread(() -> await(log.append(entries(31, 33, 2), null)));
         assertEquals(identity, log.identity());
         assertEquals(new HardState(1, 2, 30), log.hardState());
-        assertSame(entries(31, 33, 2), readAll());
+        assertEntriesEqual(entries(31, 33, 2), readAll());
     }
 
-    private static void inAnotherThread(Runnable write) {
+    private static void runInNewThread(Runnable write) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         Thread.ofPlatform()
                 .start(() -> {
@@ -310,23 +311,23 @@ public abstract class RaftLogContract {
     }
 
     /** Three entries; now and then the log is cut, or its uncommitted end replaced. */
-    private void takeTurn(int turn, Queue<CompletableFuture<Void>> appended) {
-        long first = 3L * turn + 1;
+    private void writeStep(int step, Queue<CompletableFuture<Void>> appended) {
+        long first = 3L * step + 1;
         assertEquals(first - 1, log.lastIndex());
-        if (turn > 0) assertEquals(1, log.term(first - 1));
-        long cut = Math.min(first - 4, log.durableIndex());
-        if (turn % 20 == 19 && cut > log.baseIndex()) log.compact(cut);
-        if (turn % 7 == 6) {
+        if (step > 0) assertEquals(1, log.term(first - 1));
+        long compactIndex = Math.min(first - 4, log.durableIndex());
+        if (step % 20 == 19 && compactIndex > log.baseIndex()) log.compact(compactIndex);
+        if (step % 7 == 6) {
             appended.add(log.append(entries(first, first + 1, 1), null));
             assertEquals(first + 1, log.lastIndex());
         }
-        HardState hard = new HardState(1, 7, first - 1);
-        appended.add(log.append(entries(first, first + 2, 1), hard));
-        assertEquals(hard, log.hardState());
+        HardState hardState = new HardState(1, 7, first - 1);
+        appended.add(log.append(entries(first, first + 2, 1), hardState));
+        assertEquals(hardState, log.hardState());
     }
 
     @Test
-    void emptyUnitIsDurableWhenTheOneBeforeIs() {
+    void emptyAppendCompletesAfterPreviousAppend() {
         for (int i = 1; i <= 200; i++) {
             CompletableFuture<Void> before = log.append(entries(i, i, 1), null);
             await(log.append(List.of(), null));
@@ -337,53 +338,55 @@ public abstract class RaftLogContract {
 
     /** As a raft loop does whose turn is taken by the thread that brings it the completion. */
     @Test
-    void appendMayBeMadeInsideACompletion() {
-        int units = 200;
-        CompletableFuture<Void> all = new CompletableFuture<>();
-        appendNext(1, units, all);
-        await(all);
-        assertEquals(units, log.lastIndex());
-        assertEquals(units, log.durableIndex());
-        assertSame(List.of(entry(units, 1, 30)), log.read(units, units + 1, Long.MAX_VALUE));
+    void allowsAppendFromCompletionCallback() {
+        int batches = 200;
+        CompletableFuture<Void> finished = new CompletableFuture<>();
+        appendNext(1, batches, finished);
+        await(finished);
+        assertEquals(batches, log.lastIndex());
+        assertEquals(batches, log.durableIndex());
+        assertEntriesEqual(
+                List.of(entry(batches, 1, 30)), log.read(batches, batches + 1, Long.MAX_VALUE));
     }
 
-    private void appendNext(long index, int last, CompletableFuture<Void> all) {
+    private void appendNext(long index, int last, CompletableFuture<Void> finished) {
         try {
             log.append(List.of(entry(index, 1, 30)), new HardState(1, 1, index - 1))
                     .whenComplete((done, thrown) -> {
-                        if (thrown != null) all.completeExceptionally(thrown);
-                        else if (index == last) all.complete(null);
-                        else appendNext(index + 1, last, all);
+                        if (thrown != null) finished.completeExceptionally(thrown);
+                        else if (index == last) finished.complete(null);
+                        else appendNext(index + 1, last, finished);
                     });
         } catch (RuntimeException | Error e) {
-            all.completeExceptionally(e);
+            finished.completeExceptionally(e);
         }
     }
 
     /** An entry becomes a batch of the state; with files as they are in use. */
     @Test
-    void anEntryAsLargeAsABatchFits(@TempDir Path home) {
-        RaftLog large = provider().openLog(StorageTesting.env(home));
+    void acceptsEntryOfMaximumBatchSize(@TempDir Path storeDirectory) {
+        RaftLog large = provider().openLog(TestStorageEnv.forDirectory(storeDirectory));
         try {
-            List<LogEntry> entries = List.of(entry(1, 1, (int) StateStoreContract.BATCH_BYTES));
+            List<LogEntry> entries =
+                    List.of(entry(1, 1, (int) StateStoreContract.MIN_BATCH_LIMIT_BYTES));
             await(large.append(entries, null));
-            assertSame(entries, large.read(1, 2, Long.MAX_VALUE));
+            assertEntriesEqual(entries, large.read(1, 2, Long.MAX_VALUE));
         } finally {
             large.close();
         }
     }
 
     @Test
-    void hugeEntriesFit() {
+    void acceptsVeryLargeEntries() {
         List<LogEntry> huge = List.of(entry(1, 1, 8 << 20), entry(2, 1, 0), entry(3, 1, 3 << 20));
         await(log.append(huge, null));
         await(log.append(entries(4, 5, 1), null));
-        assertSame(huge, log.read(1, 4, Long.MAX_VALUE));
+        assertEntriesEqual(huge, log.read(1, 4, Long.MAX_VALUE));
         assertEquals(5, log.durableIndex());
     }
 
     @Test
-    void appendByAnInterruptedThreadIsDurableOrFails() {
+    void appendAndReadSucceedOnInterruptedThread() {
         Thread.currentThread().interrupt();
         try {
             CompletableFuture<Void> future = log.append(entries(1, 3, 1), null);
@@ -394,17 +397,18 @@ public abstract class RaftLogContract {
             Thread.interrupted();
         }
         Thread.currentThread().interrupt();
-        assertSame(entries(1, 3, 1), log.read(1, 4, Long.MAX_VALUE));
+        assertEntriesEqual(entries(1, 3, 1), log.read(1, 4, Long.MAX_VALUE));
         assertTrue(Thread.interrupted());
     }
 
     @Test
-    void callsAfterCloseAreRefused() {
+    void rejectsCallsAfterClose() {
         log.close();
         log.close();
-        assertThrows(StorageException.Closed.class, () -> log.append(entries(1, 1, 1), null));
-        assertThrows(StorageException.Closed.class, () -> log.read(1, 1, 1));
-        assertThrows(StorageException.Closed.class, () -> log.lastIndex());
+        assertThrows(
+                StorageException.ClosedException.class, () -> log.append(entries(1, 1, 1), null));
+        assertThrows(StorageException.ClosedException.class, () -> log.read(1, 1, 1));
+        assertThrows(StorageException.ClosedException.class, () -> log.lastIndex());
     }
 
     @Test
@@ -413,8 +417,8 @@ public abstract class RaftLogContract {
         long bound = 3 * log.sizeOnDisk() + (1 << 20);
         for (int round = 0; round < 40; round++) appendAndCompact();
         // What cleans up in the background may come later, but it comes.
-        int more = 0;
-        while (log.sizeOnDisk() > bound && more++ < 1000) appendAndCompact();
+        int extraRounds = 0;
+        while (log.sizeOnDisk() > bound && extraRounds++ < 1000) appendAndCompact();
         assertTrue(log.sizeOnDisk() <= bound, log.sizeOnDisk() + " bytes, above " + bound);
     }
 
@@ -427,8 +431,8 @@ public abstract class RaftLogContract {
     }
 
     @Test
-    void randomUseAgreesWithAList() {
-        Seeds.each(
+    void randomOperationsMatchModel() {
+        Seeds.forEachSeed(
                 8,
                 seed -> {
                     Random random = new Random(seed);

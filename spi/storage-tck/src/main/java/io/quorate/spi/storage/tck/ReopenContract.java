@@ -6,14 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.quorate.spi.storage.Applied;
+import io.quorate.spi.storage.FormatMarker;
 import io.quorate.spi.storage.HardState;
-import io.quorate.spi.storage.Identity;
 import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.ReadView;
-import io.quorate.spi.storage.Stamp;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
@@ -42,13 +42,13 @@ public abstract class ReopenContract {
     private static final int REOPENS = 100;
 
     /** What an engine may write about an open, in files that it replaces later. */
-    private static final int NOTES_BYTES = 200_000;
+    private static final int METADATA_SLACK_BYTES = 200_000;
 
     /** Sizes of a store that loses files: a single file, the next fsync, and several files. */
     private static final List<Long> WRITES_BEFORE_LOSS = List.of(1L, 2L, 40L);
 
     private static final int VALUE_BYTES = 4000;
-    private static final int COMPACTED = 5;
+    private static final int COMPACT_INDEX = 5;
 
     @TempDir Path directory;
 
@@ -56,12 +56,12 @@ public abstract class ReopenContract {
     protected abstract StorageProvider provider();
 
     /** Settings that make files of the log small. */
-    protected Map<String, String> smallLogFiles() {
+    protected Map<String, String> smallLogSettings() {
         return Map.of();
     }
 
     /** Settings that make files of the state small. */
-    protected Map<String, String> smallStateFiles() {
+    protected Map<String, String> smallStateSettings() {
         return Map.of();
     }
 
@@ -69,34 +69,34 @@ public abstract class ReopenContract {
         return openLog(directory);
     }
 
-    private RaftLog openLog(Path where) {
-        require(Part.LOG);
-        return provider().openLog(StorageTesting.env(where).with(smallLogFiles()));
+    private RaftLog openLog(Path path) {
+        assumePart(Part.LOG);
+        return provider().openLog(TestStorageEnv.forDirectory(path).with(smallLogSettings()));
     }
 
     private StateStore openState() {
         return openState(directory);
     }
 
-    private StateStore openState(Path where) {
-        require(Part.STATE);
-        return provider().openState(StorageTesting.env(where).with(smallStateFiles()));
+    private StateStore openState(Path path) {
+        assumePart(Part.STATE);
+        return provider().openState(TestStorageEnv.forDirectory(path).with(smallStateSettings()));
     }
 
     /** A test of a half that the provider does not have is not run. */
-    private void require(Part part) {
+    private void assumePart(Part part) {
         assumeTrue(provider().parts().contains(part), () -> "holds no " + part);
     }
 
     @Test
-    void logIsTheSameAfterReopeningInAllOrders() {
-        require(Part.LOG);
-        Seeds.each(
+    void logSurvivesReopenAfterRandomOperations() {
+        assumePart(Part.LOG);
+        Seeds.forEachSeed(
                 3,
                 seed -> {
                     Random random = new Random(seed);
                     LogModel model = null;
-                    for (int life = 0; life < 12; life++) {
+                    for (int incarnation = 0; incarnation < 12; incarnation++) {
                         RaftLog log = openLog();
                         try {
                             if (model == null) model = LogModel.of(log);
@@ -115,12 +115,12 @@ public abstract class ReopenContract {
     @Test
     void identityHardStateAndBaseSurviveWithoutEntries() {
         RaftLog log = openLog();
-        log.initialize(new Identity(17, -18));
+        log.initialize(new LogIdentity(17, -18));
         log.append(List.of(), new HardState(3, 2, 0)).join();
         log.reset(44, 3);
         log.close();
         log = openLog();
-        assertEquals(new Identity(17, -18), log.identity());
+        assertEquals(new LogIdentity(17, -18), log.identity());
         assertEquals(new HardState(3, 2, 44), log.hardState());
         assertEquals(44, log.baseIndex());
         assertEquals(3, log.baseTerm());
@@ -129,7 +129,7 @@ public abstract class ReopenContract {
     }
 
     @Test
-    void closeWaitsForWhatWasAppended() {
+    void closeWaitsForPendingAppends() {
         RaftLog log = openLog();
         for (int i = 1; i <= 200; i++) {
             log.append(List.of(RaftLogContract.entry(i, 1, 500)), null);
@@ -141,7 +141,7 @@ public abstract class ReopenContract {
     }
 
     @Test
-    void reopeningDoesNotGrowTheFilesOfTheLog() throws IOException {
+    void reopeningDoesNotGrowLogFiles() throws IOException {
         RaftLog log = openLog();
         log.append(RaftLogContract.entries(1, 50, 1), new HardState(1, 0, 50)).join();
         log.close();
@@ -152,14 +152,16 @@ public abstract class ReopenContract {
     }
 
     @Test
-    void reopeningDoesNotGrowTheFilesOfTheState() throws IOException {
+    void reopeningDoesNotGrowStateFiles() throws IOException {
         StateStore store = openState();
-        store.commit(one("a"), new Applied(1, 1), Durability.FORCE).join();
+        store.commit(singlePut("a"), new LogPosition(1, 1), Durability.SYNC).join();
         store.close();
         openState().close();
         long before = diskBytes();
         for (int i = 0; i < Seeds.scaled(REOPENS); i++) openState().close();
-        assertTrue(diskBytes() <= before + NOTES_BYTES, diskBytes() + " bytes after " + before);
+        assertTrue(
+                diskBytes() <= before + METADATA_SLACK_BYTES,
+                diskBytes() + " bytes after " + before);
     }
 
     private long diskBytes() throws IOException {
@@ -171,26 +173,26 @@ public abstract class ReopenContract {
     }
 
     @Test
-    void stateComesBackAtLeastAsForced() {
-        Seeds.each(
+    void syncedStateSurvivesReopen() {
+        Seeds.forEachSeed(
                 2,
                 seed -> {
                     Random random = new Random(seed);
-                    StateModel forced = null;
-                    for (int life = 0; life < 6; life++) {
+                    StateModel synced = null;
+                    for (int incarnation = 0; incarnation < 6; incarnation++) {
                         StateStore store = openState();
                         try {
-                            if (forced != null) {
-                                assertEquals("", forced.difference(store));
+                            if (synced != null) {
+                                assertEquals("", synced.difference(store));
                                 store.verify();
                             }
                             StateModel model = StateModel.of(store);
                             for (int i = 0; i < 60; i++) model = model.randomStep(random, store);
-                            Applied at =
-                                    new Applied(
+                            LogPosition position =
+                                    new LogPosition(
                                             model.applied().index() + 1, model.applied().term());
-                            store.commit(new WriteBatch(), at, Durability.FORCE).join();
-                            forced = new StateModel(at, model.spaces());
+                            store.commit(new WriteBatch(), position, Durability.SYNC).join();
+                            synced = new StateModel(position, model.keyspaces());
                         } finally {
                             store.close();
                         }
@@ -199,12 +201,12 @@ public abstract class ReopenContract {
     }
 
     @Test
-    void abandonedInstallIsGone() throws IOException {
+    void abandonedInstallIsCleanedUp() throws IOException {
         StateStore store = openState();
-        store.commit(one("a"), new Applied(1, 1), Durability.FORCE).join();
+        store.commit(singlePut("a"), new LogPosition(1, 1), Durability.SYNC).join();
         long before = diskBytes();
         // Not closed by us: the store's close is what a crash would leave out.
-        var install = store.beginInstall(new Applied(50, 2));
+        var install = store.beginInstall(new LogPosition(50, 2));
         byte[] value = new byte[100_000];
         for (int i = 0; i < 40; i++) {
             install.put(
@@ -212,13 +214,15 @@ public abstract class ReopenContract {
         }
         store.close();
         store = openState();
-        assertEquals(new Applied(1, 1), store.applied());
+        assertEquals(new LogPosition(1, 1), store.applied());
         // Four megabytes were fed.
-        assertTrue(diskBytes() <= before + NOTES_BYTES, diskBytes() + " bytes after " + before);
+        assertTrue(
+                diskBytes() <= before + METADATA_SLACK_BYTES,
+                diskBytes() + " bytes after " + before);
         store.close();
     }
 
-    private static WriteBatch one(String key) {
+    private static WriteBatch singlePut(String key) {
         WriteBatch batch = new WriteBatch();
         byte[] bytes = StateStoreContract.bytes(key);
         batch.put(StateStoreContract.KEYS, bytes, bytes);
@@ -226,19 +230,20 @@ public abstract class ReopenContract {
     }
 
     @Test
-    void secondOpenIsRefusedByName() {
+    void secondOpenOfLogIsRejected() {
         RaftLog log = openLog();
-        StorageException.Locked locked = assertThrows(StorageException.Locked.class, this::openLog);
+        StorageException.LockedException locked =
+                assertThrows(StorageException.LockedException.class, this::openLog);
         assertTrue(locked.getMessage().contains(directory.toString()), locked.getMessage());
         log.close();
         openLog().close();
     }
 
     @Test
-    void secondOpenOfTheStateIsRefusedByName() {
+    void secondOpenOfStateIsRejected() {
         StateStore store = openState();
-        StorageException.Locked locked =
-                assertThrows(StorageException.Locked.class, this::openState);
+        StorageException.LockedException locked =
+                assertThrows(StorageException.LockedException.class, this::openState);
         assertTrue(locked.getMessage().contains(directory.toString()), locked.getMessage());
         store.close();
         openState().close();
@@ -246,71 +251,73 @@ public abstract class ReopenContract {
 
     @Test
     @Tag("T32")
-    void theOtherHalfsDirectoryIsRefused() {
-        require(Part.STATE);
+    void openStateRejectsLogDirectory() {
+        assumePart(Part.STATE);
         openLog().close();
-        assertThrows(StorageException.Foreign.class, this::openState);
+        assertThrows(StorageException.IncompatibleFormatException.class, this::openState);
     }
 
     // ---- kill -9 of a child process ----
 
     @Test
     @Tag("T2")
-    void acknowledgedEntriesSurviveAKill() throws Exception {
-        require(Part.LOG);
+    void acknowledgedEntriesSurviveKill() throws Exception {
+        assumePart(Part.LOG);
         Random random = new Random();
         long acknowledged = 0;
         for (int i = 0; i < Seeds.scaled(KILLS); i++) {
-            Path here = directory;
-            KilledChild child = KilledChild.start(provider(), "log", here, smallLogFiles());
-            assertThrows(StorageException.Locked.class, this::openLog);
+            Path logDirectory = directory;
+            WriterProcess child =
+                    WriterProcess.start(provider(), "log", logDirectory, smallLogSettings());
+            assertThrows(StorageException.LockedException.class, this::openLog);
             acknowledged = Math.max(acknowledged, child.killAfter(1 + random.nextInt(400)));
             RaftLog log = openLog();
-            assertHolds(log, acknowledged);
+            assertContainsAcknowledged(log, acknowledged);
             log.close();
         }
     }
 
     @Test
     @Tag("T1")
-    void forcedCommitsSurviveAKill() throws Exception {
-        require(Part.STATE);
+    void syncedCommitsSurviveKill() throws Exception {
+        assumePart(Part.STATE);
         Random random = new Random();
         long acknowledged = 0;
         for (int i = 0; i < Seeds.scaled(KILLS); i++) {
-            KilledChild child =
-                    KilledChild.start(provider(), "state", directory, smallStateFiles());
-            assertThrows(StorageException.Locked.class, this::openState);
+            WriterProcess child =
+                    WriterProcess.start(provider(), "state", directory, smallStateSettings());
+            assertThrows(StorageException.LockedException.class, this::openState);
             acknowledged = Math.max(acknowledged, child.killAfter(1 + random.nextInt(60)));
             StateStore store = openState();
-            assertHolds(store, acknowledged);
+            assertContainsAcknowledged(store, acknowledged);
             store.close();
         }
     }
 
     /** Checks a log that a killed child wrote. */
-    private static void assertHolds(RaftLog log, long acknowledged) {
+    private static void assertContainsAcknowledged(RaftLog log, long acknowledged) {
         assertTrue(log.lastIndex() >= acknowledged, log.lastIndex() + " of " + acknowledged);
         assertTrue(acknowledged > 0);
         long from = log.baseIndex() + 1;
         for (LogEntry entry : log.read(from, log.lastIndex() + 1, Long.MAX_VALUE)) {
-            assertArrayEquals(KilledChild.data(entry.index()), entry.data());
+            assertArrayEquals(WriterProcess.data(entry.index()), entry.data());
         }
         // A unit is an entry and its hard state: both or none.
         assertEquals(log.lastIndex(), log.hardState().vote());
     }
 
     /** Checks a state that a killed child wrote. */
-    private static void assertHolds(StateStore store, long acknowledged) {
-        long found = store.applied().index();
-        assertTrue(found >= acknowledged, found + " of " + acknowledged);
+    private static void assertContainsAcknowledged(StateStore store, long acknowledged) {
+        long appliedIndex = store.applied().index();
+        assertTrue(appliedIndex >= acknowledged, appliedIndex + " of " + acknowledged);
         store.verify();
         try (ReadView view = store.view()) {
-            for (long n = 1; n <= found; n++) {
-                byte[] key = KilledChild.key(n);
-                assertArrayEquals(KilledChild.data(n), view.get(StateStoreContract.KEYS, key));
+            for (long n = 1; n <= appliedIndex; n++) {
+                byte[] key = WriterProcess.key(n);
+                assertArrayEquals(WriterProcess.data(n), view.get(StateStoreContract.KEYS, key));
             }
-            assertEquals(null, view.get(StateStoreContract.KEYS, KilledChild.key(found + 1)));
+            assertEquals(
+                    null, view.get(StateStoreContract.KEYS, WriterProcess.key(appliedIndex + 1)));
         }
     }
 
@@ -318,41 +325,43 @@ public abstract class ReopenContract {
 
     /** The server takes a directory without a stamp for one that was never used, or was lost. */
     @Test
-    void firstOpenWritesTheStamp() throws IOException {
+    void firstOpenWritesFormatMarker() throws IOException {
         for (Part part : provider().parts()) {
-            Path home = Files.createTempDirectory(directory, "home");
-            if (part == Part.LOG) openLog(home).close();
-            else openState(home).close();
-            assertEquals(Optional.of(part), Stamp.find(new NioFileIo(), home).map(Stamp::part));
+            Path storeDirectory = Files.createTempDirectory(directory, "home");
+            if (part == Part.LOG) openLog(storeDirectory).close();
+            else openState(storeDirectory).close();
+            assertEquals(
+                    Optional.of(part),
+                    FormatMarker.find(new NioFileIo(), storeDirectory).map(FormatMarker::part));
         }
     }
 
     @Test
     void closedLogWithTruncatedOrMissingFilesIsRejectedOrComplete() throws IOException {
-        Path home = Files.createDirectory(directory.resolve("home"));
-        FileLoss loss = new FileLoss(directory);
+        Path storeDirectory = Files.createDirectory(directory.resolve("home"));
+        FileLossInjector injector = new FileLossInjector(directory);
         for (long last : WRITES_BEFORE_LOSS) {
             LogModel model;
-            try (RaftLog log = openLog(home)) {
-                if (last == 1) log.initialize(new Identity(17, 18));
+            try (RaftLog log = openLog(storeDirectory)) {
+                if (last == 1) log.initialize(new LogIdentity(17, 18));
                 for (long i = log.lastIndex() + 1; i <= last; i++) {
-                    if (i == COMPACTED + 1) log.compact(COMPACTED);
-                    if (i >= last - 1) loss.observe(home);
+                    if (i == COMPACT_INDEX + 1) log.compact(COMPACT_INDEX);
+                    if (i >= last - 1) injector.observe(storeDirectory);
                     LogEntry entry = RaftLogContract.entry(i, 1, VALUE_BYTES);
                     log.append(List.of(entry), new HardState(1, i, i)).join();
                 }
-                loss.observe(home);
+                injector.observe(storeDirectory);
                 model = LogModel.of(log);
             }
-            loss.check(
-                    home,
-                    where -> {
-                        try (RaftLog log = openLog(where)) {
+            injector.check(
+                    storeDirectory,
+                    path -> {
+                        try (RaftLog log = openLog(path)) {
                             assertEquals(last, log.lastIndex(), "last index");
                             assertEquals(model.hardState(), log.hardState());
                             assertEquals(model.identity(), log.identity());
                             assertTrue(log.baseIndex() <= model.base(), "base index");
-                            RaftLogContract.assertSame(
+                            RaftLogContract.assertEntriesEqual(
                                     model.entries(),
                                     log.read(model.base() + 1, last + 1, Long.MAX_VALUE));
                         }
@@ -362,28 +371,28 @@ public abstract class ReopenContract {
 
     @Test
     void closedStateWithTruncatedOrMissingFilesIsRejectedOrComplete() throws IOException {
-        Path home = Files.createDirectory(directory.resolve("home"));
-        FileLoss loss = new FileLoss(directory);
+        Path storeDirectory = Files.createDirectory(directory.resolve("home"));
+        FileLossInjector injector = new FileLossInjector(directory);
         for (long last : WRITES_BEFORE_LOSS) {
             StateModel model;
-            try (StateStore store = openState(home)) {
+            try (StateStore store = openState(storeDirectory)) {
                 for (long i = store.applied().index() + 1; i <= last; i++) {
                     // The first commit has no rows: its position alone must not be lost either.
                     WriteBatch batch = new WriteBatch();
                     byte[] value = RaftLogContract.entry(i, 1, VALUE_BYTES).data();
-                    if (i > 1) batch.put(StateStoreContract.KEYS, KilledChild.key(i), value);
-                    boolean force = i >= last - 1;
-                    if (force) loss.observe(home);
-                    Durability durability = force ? Durability.FORCE : Durability.LAZY;
-                    store.commit(batch, new Applied(i, 1), durability).join();
+                    if (i > 1) batch.put(StateStoreContract.KEYS, WriterProcess.key(i), value);
+                    boolean sync = i >= last - 1;
+                    if (sync) injector.observe(storeDirectory);
+                    Durability durability = sync ? Durability.SYNC : Durability.LAZY;
+                    store.commit(batch, new LogPosition(i, 1), durability).join();
                 }
-                loss.observe(home);
+                injector.observe(storeDirectory);
                 model = StateModel.of(store);
             }
-            loss.check(
-                    home,
-                    where -> {
-                        try (StateStore store = openState(where)) {
+            injector.check(
+                    storeDirectory,
+                    path -> {
+                        try (StateStore store = openState(path)) {
                             assertEquals("", model.difference(store));
                         }
                     });
@@ -392,32 +401,34 @@ public abstract class ReopenContract {
 
     @Test
     void killedLogWithTruncatedOrMissingFilesIsRejectedOrComplete() throws Exception {
-        require(Part.LOG);
-        Path home = Files.createDirectory(directory.resolve("home"));
+        assumePart(Part.LOG);
+        Path storeDirectory = Files.createDirectory(directory.resolve("home"));
         long acknowledged =
-                KilledChild.start(provider(), "log", home, smallLogFiles()).killAfter(1);
-        new FileLoss(directory)
+                WriterProcess.start(provider(), "log", storeDirectory, smallLogSettings())
+                        .killAfter(1);
+        new FileLossInjector(directory)
                 .check(
-                        home,
-                        where -> {
-                            try (RaftLog log = openLog(where)) {
-                                assertHolds(log, acknowledged);
+                        storeDirectory,
+                        path -> {
+                            try (RaftLog log = openLog(path)) {
+                                assertContainsAcknowledged(log, acknowledged);
                             }
                         });
     }
 
     @Test
     void killedStateWithTruncatedOrMissingFilesIsRejectedOrComplete() throws Exception {
-        require(Part.STATE);
-        Path home = Files.createDirectory(directory.resolve("home"));
+        assumePart(Part.STATE);
+        Path storeDirectory = Files.createDirectory(directory.resolve("home"));
         long acknowledged =
-                KilledChild.start(provider(), "state", home, smallStateFiles()).killAfter(3);
-        new FileLoss(directory)
+                WriterProcess.start(provider(), "state", storeDirectory, smallStateSettings())
+                        .killAfter(3);
+        new FileLossInjector(directory)
                 .check(
-                        home,
-                        where -> {
-                            try (StateStore store = openState(where)) {
-                                assertHolds(store, acknowledged);
+                        storeDirectory,
+                        path -> {
+                            try (StateStore store = openState(path)) {
+                                assertContainsAcknowledged(store, acknowledged);
                             }
                         });
     }

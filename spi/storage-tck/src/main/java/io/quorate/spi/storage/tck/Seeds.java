@@ -9,10 +9,10 @@ import java.util.Random;
  * times as many.
  */
 final class Seeds {
-    private static final Long ONLY = Long.getLong("storage.seed");
+    private static final Long REPLAY_SEED = Long.getLong("storage.seed");
 
     /** Far apart, for neighbouring seeds begin with nearly the same random numbers. */
-    private static final long SPREAD = 0x9e37_79b9_7f4a_7c15L;
+    private static final long SEED_STRIDE = 0x9e37_79b9_7f4a_7c15L;
 
     private Seeds() {}
 
@@ -21,43 +21,43 @@ final class Seeds {
     }
 
     /** Whether a story reached its k-th call, at which something failed. */
-    interface Reaching {
-        boolean reaches(int k) throws Exception;
+    interface FaultScenario {
+        boolean runWithFaultAt(int k) throws Exception;
     }
 
     /**
      * Lets each call fail in turn, the first of them k = 0, until a story ends before. A short run
      * leaves out more and more of them, others in each run; a failure names its k.
      */
-    static void eachCall(Reaching story) {
-        if (ONLY != null) {
-            run(ONLY, k -> story.reaches((int) k));
+    static void forEachFaultPoint(FaultScenario scenario) {
+        if (REPLAY_SEED != null) {
+            run(REPLAY_SEED, k -> scenario.runWithFaultAt((int) k));
             return;
         }
         Random random = new Random();
         boolean[] reached = {true};
         for (int k = 0; reached[0]; ) {
-            run(k, at -> reached[0] = story.reaches((int) at));
+            run(k, faultPoint -> reached[0] = scenario.runWithFaultAt((int) faultPoint));
             k += scaled(1) > 1 ? 1 : 1 + random.nextInt(1 + k / 4);
         }
     }
 
     /** A body that gets a seed and may throw anything. */
-    interface Body {
+    interface SeededTest {
         void run(long seed) throws Exception;
     }
 
     /** Runs the body with {@code count} fresh seeds; a failure names its seed. */
-    static void each(int count, Body body) {
-        if (ONLY != null) {
-            run(ONLY, body);
+    static void forEachSeed(int count, SeededTest body) {
+        if (REPLAY_SEED != null) {
+            run(REPLAY_SEED, body);
             return;
         }
         long start = new Random().nextLong() >>> 16;
-        for (int i = 0; i < scaled(count); i++) run(start + i * SPREAD, body);
+        for (int i = 0; i < scaled(count); i++) run(start + i * SEED_STRIDE, body);
     }
 
-    private static void run(long seed, Body body) {
+    private static void run(long seed, SeededTest body) {
         try {
             body.run(seed);
         } catch (TestAbortedException e) {

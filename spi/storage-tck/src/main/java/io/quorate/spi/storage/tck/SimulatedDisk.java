@@ -30,26 +30,27 @@ import java.util.TreeMap;
  *       happened, each as a whole.
  * </ul>
  *
- * <p>It also fails on demand: see {@link #fail}, {@link #capacity}, {@link #powerOffAfter}, {@link
- * #shortReads}. A write that fails may have written its first bytes. Safe for several threads.
+ * <p>It also fails on demand: see {@link #injectFaults}, {@link #setCapacity}, {@link
+ * #powerOffAfter}, {@link #shortReads}. A write that fails may have written its first bytes. Safe
+ * for several threads.
  */
 public final class SimulatedDisk implements FileIo {
-    private static final int SECTOR = 512;
+    private static final int SECTOR_BYTES = 512;
 
     private final Map<Path, Inode> files = new TreeMap<>();
     private final Map<Path, Inode> durable = new TreeMap<>();
-    private final Map<Path, List<Change>> pending = new HashMap<>(); // by directory
+    private final Map<Path, List<DirectoryChange>> pending = new HashMap<>(); // by directory
     private final Set<Path> locks = new HashSet<>();
-    private Fault fault = (call, path) -> {};
+    private FaultInjector fault = (operation, path) -> {};
     private Random shortReads; // or null
     private final Random partialWrites = new Random(1);
     private long capacityBytes = Long.MAX_VALUE;
-    private final List<Write> unforced = new ArrayList<>(); // in order
-    private long callsLeft = Long.MAX_VALUE;
-    private boolean off;
+    private final List<Write> unsynced = new ArrayList<>(); // in order
+    private long remainingOperations = Long.MAX_VALUE;
+    private boolean poweredOff;
 
     /** The calls that can fail. */
-    public enum Call {
+    public enum Operation {
         CREATE,
         OPEN,
         READ,
@@ -59,10 +60,10 @@ public final class SimulatedDisk implements FileIo {
         EXTEND,
         PREALLOCATE,
         TRUNCATE,
-        FORCE,
+        SYNC,
         RENAME,
         DELETE,
-        FORCE_DIRECTORY;
+        SYNC_DIRECTORY;
 
         /** Whether a full disk can refuse it. */
         public boolean allocates() {
@@ -70,21 +71,21 @@ public final class SimulatedDisk implements FileIo {
         }
 
         /** Whether it makes something durable. */
-        public boolean forces() {
-            return this == FORCE || this == FORCE_DIRECTORY;
+        public boolean isSync() {
+            return this == SYNC || this == SYNC_DIRECTORY;
         }
     }
 
     /** Asked before each call; what it throws is the outcome of the call. */
-    public interface Fault {
-        void before(Call call, Path path) throws IOException;
+    public interface FaultInjector {
+        void before(Operation operation, Path path) throws IOException;
     }
 
     private static final class Inode {
         byte[] bytes = new byte[0];
         int size;
-        byte[] forced = new byte[0];
-        int forcedSize;
+        byte[] synced = new byte[0];
+        int syncedSize;
         final BitSet dirty = new BitSet();
 
         void resize(int newSize) {
@@ -95,18 +96,20 @@ public final class SimulatedDisk implements FileIo {
             size = newSize;
         }
 
-        void force() {
-            forced = grown(forced, size);
-            for (int s = dirty.nextSetBit(0); s >= 0; s = dirty.nextSetBit(s + 1)) {
-                int from = s * SECTOR;
-                int length = Math.min(SECTOR, size - from);
-                if (length > 0) System.arraycopy(bytes, from, forced, from, length);
+        void sync() {
+            synced = ensureCapacity(synced, size);
+            for (int sector = dirty.nextSetBit(0);
+                    sector >= 0;
+                    sector = dirty.nextSetBit(sector + 1)) {
+                int from = sector * SECTOR_BYTES;
+                int length = Math.min(SECTOR_BYTES, size - from);
+                if (length > 0) System.arraycopy(bytes, from, synced, from, length);
             }
             dirty.clear();
-            forcedSize = size;
+            syncedSize = size;
         }
 
-        private static byte[] grown(byte[] array, int size) {
+        private static byte[] ensureCapacity(byte[] array, int size) {
             return array.length < size
                     ? Arrays.copyOf(array, Math.max(size, array.length * 3 / 2))
                     : array;
@@ -114,31 +117,33 @@ public final class SimulatedDisk implements FileIo {
 
         /** What a power cut leaves, as if it had been forced. */
         Inode afterCrash(Random random) {
-            Inode left = new Inode();
+            Inode result = new Inode();
             // Often all or nothing: the corner cases of any subset.
             int mode = random.nextInt(4);
             boolean newSize = mode == 0 || mode != 1 && random.nextBoolean();
-            left.size = newSize ? size : forcedSize;
-            left.bytes = new byte[left.size];
-            System.arraycopy(forced, 0, left.bytes, 0, Math.min(forcedSize, left.size));
-            for (int s = dirty.nextSetBit(0); s >= 0; s = dirty.nextSetBit(s + 1)) {
-                int from = s * SECTOR;
-                int length = Math.min(SECTOR, Math.min(size, left.size) - from);
+            result.size = newSize ? size : syncedSize;
+            result.bytes = new byte[result.size];
+            System.arraycopy(synced, 0, result.bytes, 0, Math.min(syncedSize, result.size));
+            for (int sector = dirty.nextSetBit(0);
+                    sector >= 0;
+                    sector = dirty.nextSetBit(sector + 1)) {
+                int from = sector * SECTOR_BYTES;
+                int length = Math.min(SECTOR_BYTES, Math.min(size, result.size) - from);
                 if (length <= 0) continue;
                 if (mode == 0 || mode != 1 && random.nextBoolean()) {
-                    System.arraycopy(bytes, from, left.bytes, from, length);
+                    System.arraycopy(bytes, from, result.bytes, from, length);
                 }
             }
-            left.forced = left.bytes.clone();
-            left.forcedSize = left.size;
-            return left;
+            result.synced = result.bytes.clone();
+            result.syncedSize = result.size;
+            return result;
         }
     }
 
     private record Write(Inode inode, int position, byte[] bytes) {}
 
     /** Names that go and names that come, together. */
-    private record Change(Path removed, Path added, Inode inode) {
+    private record DirectoryChange(Path removed, Path added, Inode inode) {
         void apply(Map<Path, Inode> names) {
             if (removed != null) names.remove(removed);
             if (added != null) names.put(added, inode);
@@ -146,62 +151,62 @@ public final class SimulatedDisk implements FileIo {
     }
 
     /** Sets what fails from now on; {@code (call, path) -> {}} ends it. */
-    public synchronized void fail(Fault newFault) {
+    public synchronized void injectFaults(FaultInjector newFault) {
         fault = newFault;
     }
 
     /** Reads return fewer bytes than asked, as the seed has it. */
-    public synchronized void shortReads(long seed) {
+    public synchronized void enableShortReads(long seed) {
         shortReads = new Random(seed);
     }
 
     /** An empty one that reads as this one does. */
-    private SimulatedDisk another() {
-        SimulatedDisk made = new SimulatedDisk();
-        made.shortReads = shortReads;
-        return made;
+    private SimulatedDisk newEmptyDisk() {
+        SimulatedDisk created = new SimulatedDisk();
+        created.shortReads = shortReads;
+        return created;
     }
 
     /** The files may have this many bytes together; what needs more finds the disk full. */
-    public synchronized void capacity(long bytes) {
+    public synchronized void setCapacity(long bytes) {
         capacityBytes = bytes;
     }
 
     /** How many of these bytes, written at a position of a file, there is room for. */
-    private int fitting(Inode inode, long position, int count) {
+    private int writableBytes(Inode inode, long position, int count) {
         if (capacityBytes == Long.MAX_VALUE) return count;
         long free = Math.max(0, capacityBytes - totalBytes());
         return Math.clamp(inode.size + free - position, 0, count);
     }
 
     /** After so many more calls that change something, every call fails: the power is gone. */
-    public synchronized void powerOffAfter(long calls) {
-        callsLeft = calls;
+    public synchronized void powerOffAfter(long operations) {
+        remainingOperations = operations;
     }
 
     /** What is left of {@link #powerOffAfter}: tells how many calls a run makes. */
-    public synchronized long callsLeft() {
-        return callsLeft;
+    public synchronized long remainingOperations() {
+        return remainingOperations;
     }
 
     /** Whether the power is gone. */
-    public synchronized boolean isOff() {
-        return off;
+    public synchronized boolean isPoweredOff() {
+        return poweredOff;
     }
 
     /** A disk as this one could be after a power cut now. This one is dead from here on. */
     public synchronized SimulatedDisk crash(Random random) {
-        off = true;
+        poweredOff = true;
         Map<Path, Inode> names = new TreeMap<>(durable);
-        for (List<Change> changes : pending.values()) {
+        for (List<DirectoryChange> changes : pending.values()) {
             int mode = random.nextInt(4);
-            for (Change change : changes) {
+            for (DirectoryChange change : changes) {
                 if (mode == 0 || mode != 1 && random.nextBoolean()) change.apply(names);
             }
         }
-        SimulatedDisk left = another();
-        names.forEach((path, inode) -> left.adopt(path, inode.afterCrash(random)));
-        return left;
+        SimulatedDisk result = newEmptyDisk();
+        names.forEach((path, inode) -> result.addDurableFile(path, inode.afterCrash(random)));
+        return result;
     }
 
     /**
@@ -209,19 +214,19 @@ public final class SimulatedDisk implements FileIo {
      * is there, and a power cut can still take it.
      */
     public synchronized SimulatedDisk afterKill() {
-        off = true;
-        SimulatedDisk left = another();
-        left.files.putAll(files);
-        left.durable.putAll(durable);
-        left.pending.putAll(pending);
-        left.unforced.addAll(unforced);
-        return left;
+        poweredOff = true;
+        SimulatedDisk result = newEmptyDisk();
+        result.files.putAll(files);
+        result.durable.putAll(durable);
+        result.pending.putAll(pending);
+        result.unsynced.addAll(unsynced);
+        return result;
     }
 
     /** Bytes written since the last force of their files. */
-    public synchronized int unforcedBytes() {
+    public synchronized int unsyncedBytes() {
         int sum = 0;
-        for (Write write : unforced) sum += write.bytes.length;
+        for (Write write : unsynced) sum += write.bytes.length;
         return sum;
     }
 
@@ -229,19 +234,19 @@ public final class SimulatedDisk implements FileIo {
      * A disk as it is when the power goes in the middle of a write: what was written is there in
      * order, up to this many bytes of what was not forced.
      */
-    public synchronized SimulatedDisk torn(int bytes) {
-        off = true;
+    public synchronized SimulatedDisk crashWithTornWrite(int bytes) {
+        poweredOff = true;
         Map<Inode, Inode> images = new java.util.IdentityHashMap<>();
-        SimulatedDisk left = another();
+        SimulatedDisk result = newEmptyDisk();
         files.forEach((path, inode) -> {
             Inode image = new Inode();
-            image.resize(inode.forcedSize);
-            System.arraycopy(inode.forced, 0, image.bytes, 0, inode.forcedSize);
+            image.resize(inode.syncedSize);
+            System.arraycopy(inode.synced, 0, image.bytes, 0, inode.syncedSize);
             images.put(inode, image);
-            left.adopt(path, image);
+            result.addDurableFile(path, image);
         });
         int budget = bytes;
-        for (Write write : unforced) {
+        for (Write write : unsynced) {
             int count = Math.min(budget, write.bytes.length);
             budget -= count;
             Inode image = images.get(write.inode);
@@ -250,29 +255,29 @@ public final class SimulatedDisk implements FileIo {
             System.arraycopy(write.bytes, 0, image.bytes, write.position, count);
         }
         for (Inode image : images.values()) {
-            image.forced = Arrays.copyOf(image.bytes, image.size);
-            image.forcedSize = image.size;
+            image.synced = Arrays.copyOf(image.bytes, image.size);
+            image.syncedSize = image.size;
         }
-        return left;
+        return result;
     }
 
     /** An independent copy of this disk, all of it durable; this one goes on. */
     public synchronized SimulatedDisk copy() {
-        SimulatedDisk left = another();
-        files.forEach((path, inode) -> left.adopt(path, copy(inode)));
-        return left;
+        SimulatedDisk result = newEmptyDisk();
+        files.forEach((path, inode) -> result.addDurableFile(path, copy(inode)));
+        return result;
     }
 
     private static Inode copy(Inode inode) {
-        Inode same = new Inode();
-        same.bytes = Arrays.copyOf(inode.bytes, inode.size);
-        same.size = inode.size;
-        same.forced = same.bytes.clone();
-        same.forcedSize = inode.size;
-        return same;
+        Inode copy = new Inode();
+        copy.bytes = Arrays.copyOf(inode.bytes, inode.size);
+        copy.size = inode.size;
+        copy.synced = copy.bytes.clone();
+        copy.syncedSize = inode.size;
+        return copy;
     }
 
-    private synchronized void adopt(Path path, Inode inode) {
+    private synchronized void addDurableFile(Path path, Inode inode) {
         files.put(path, inode);
         durable.put(path, inode);
     }
@@ -288,7 +293,7 @@ public final class SimulatedDisk implements FileIo {
     public synchronized void flipBit(Path path, int offset, int bit) {
         Inode inode = files.get(path);
         inode.bytes[offset] ^= (byte) (1 << bit);
-        if (offset < inode.forcedSize) inode.forced[offset] ^= (byte) (1 << bit);
+        if (offset < inode.syncedSize) inode.synced[offset] ^= (byte) (1 << bit);
     }
 
     /** Sum of all lengths. */
@@ -301,11 +306,11 @@ public final class SimulatedDisk implements FileIo {
     @Override
     public synchronized Channel open(Path path, Mode mode) throws IOException {
         if (mode == Mode.CREATE_NEW) {
-            before(Call.CREATE, path);
+            before(Operation.CREATE, path);
             if (files.containsKey(path)) throw new FileAlreadyExistsException(path.toString());
-            change(path.getParent(), new Change(null, path, new Inode()));
+            change(path.getParent(), new DirectoryChange(null, path, new Inode()));
         } else {
-            before(Call.OPEN, path);
+            before(Operation.OPEN, path);
         }
         Inode inode = files.get(path);
         if (inode == null) throw new FileNotFoundException(path.toString());
@@ -314,17 +319,17 @@ public final class SimulatedDisk implements FileIo {
 
     @Override
     public synchronized void rename(Path from, Path to) throws IOException {
-        before(Call.RENAME, from);
+        before(Operation.RENAME, from);
         Inode inode = files.get(from);
         if (inode == null) throw new FileNotFoundException(from.toString());
-        change(from.getParent(), new Change(from, to, inode));
+        change(from.getParent(), new DirectoryChange(from, to, inode));
     }
 
     @Override
     public synchronized void delete(Path path) throws IOException {
-        before(Call.DELETE, path);
+        before(Operation.DELETE, path);
         if (!files.containsKey(path)) throw new FileNotFoundException(path.toString());
-        change(path.getParent(), new Change(path, null, null));
+        change(path.getParent(), new DirectoryChange(path, null, null));
     }
 
     /** Directories need not exist here. */
@@ -332,10 +337,10 @@ public final class SimulatedDisk implements FileIo {
     public void createDirectory(Path path) {}
 
     @Override
-    public synchronized void forceDirectory(Path directory) throws IOException {
-        before(Call.FORCE_DIRECTORY, directory);
-        List<Change> changes = pending.remove(directory);
-        if (changes != null) for (Change change : changes) change.apply(durable);
+    public synchronized void syncDirectory(Path directory) throws IOException {
+        before(Operation.SYNC_DIRECTORY, directory);
+        List<DirectoryChange> changes = pending.remove(directory);
+        if (changes != null) for (DirectoryChange change : changes) change.apply(durable);
     }
 
     @Override
@@ -361,7 +366,9 @@ public final class SimulatedDisk implements FileIo {
 
     @Override
     public synchronized AutoCloseable lock(Path path) {
-        if (!locks.add(path)) throw new StorageException.Locked(path.getParent() + " is in use");
+        if (!locks.add(path)) {
+            throw new StorageException.LockedException(path.getParent() + " is in use");
+        }
         return () -> {
             synchronized (this) {
                 locks.remove(path);
@@ -369,21 +376,21 @@ public final class SimulatedDisk implements FileIo {
         };
     }
 
-    private void change(Path directory, Change change) {
+    private void change(Path directory, DirectoryChange change) {
         change.apply(files);
         pending.computeIfAbsent(directory, ignored -> new ArrayList<>()).add(change);
     }
 
-    private void before(Call call, Path path) throws IOException {
+    private void before(Operation operation, Path path) throws IOException {
         requirePower();
-        boolean changes = call != Call.READ && call != Call.OPEN;
-        if (changes && callsLeft-- <= 0) off = true;
+        boolean mutating = operation != Operation.READ && operation != Operation.OPEN;
+        if (mutating && remainingOperations-- <= 0) poweredOff = true;
         requirePower();
-        fault.before(call, path);
+        fault.before(operation, path);
     }
 
     private void requirePower() throws IOException {
-        if (off) throw new IOException("the power is gone");
+        if (poweredOff) throw new IOException("the power is gone");
     }
 
     private final class SimulatedChannel implements Channel {
@@ -402,7 +409,7 @@ public final class SimulatedDisk implements FileIo {
         public int read(ByteBuffer target, long position) throws IOException {
             synchronized (SimulatedDisk.this) {
                 requireOpen();
-                before(Call.READ, path);
+                before(Operation.READ, path);
                 if (position >= inode.size) return -1;
                 int count = (int) Math.min(target.remaining(), inode.size - position);
                 if (shortReads != null && count > 1) count = 1 + shortReads.nextInt(count);
@@ -416,13 +423,13 @@ public final class SimulatedDisk implements FileIo {
             synchronized (SimulatedDisk.this) {
                 requireWritable();
                 int count = source.remaining();
-                int fitting = fitting(inode, position, count);
+                int writable = writableBytes(inode, position, count);
                 try {
-                    boolean longer = position + count > inode.size;
-                    before(longer ? Call.EXTEND : Call.OVERWRITE, path);
-                    if (fitting < count) throw full();
+                    boolean extendsFile = position + count > inode.size;
+                    before(extendsFile ? Operation.EXTEND : Operation.OVERWRITE, path);
+                    if (writable < count) throw diskFull();
                 } catch (IOException e) {
-                    put(source, (int) position, partialWrites.nextInt(fitting + 1));
+                    put(source, (int) position, partialWrites.nextInt(writable + 1));
                     throw e;
                 }
                 put(source, (int) position, count);
@@ -436,20 +443,20 @@ public final class SimulatedDisk implements FileIo {
             markDirty(position, end);
             source.get(inode.bytes, position, count);
             byte[] written = Arrays.copyOfRange(inode.bytes, position, end);
-            unforced.add(new Write(inode, position, written));
+            unsynced.add(new Write(inode, position, written));
         }
 
-        private OutOfSpace full() {
-            return new OutOfSpace("no space left for " + path + " (simulated)", null);
+        private DiskFullException diskFull() {
+            return new DiskFullException("no space left for " + path + " (simulated)", null);
         }
 
         @Override
-        public void force(boolean metadata) throws IOException {
+        public void sync(boolean metadata) throws IOException {
             synchronized (SimulatedDisk.this) {
                 requireWritable();
-                before(Call.FORCE, path);
-                inode.force();
-                unforced.removeIf(write -> write.inode == inode);
+                before(Operation.SYNC, path);
+                inode.sync();
+                unsynced.removeIf(write -> write.inode == inode);
             }
         }
 
@@ -459,12 +466,12 @@ public final class SimulatedDisk implements FileIo {
                 requireWritable();
                 int from = inode.size;
                 int count = Math.max(0, Math.toIntExact(bytes) - from);
-                int fitting = fitting(inode, from, count);
+                int writable = writableBytes(inode, from, count);
                 try {
-                    before(Call.PREALLOCATE, path);
-                    if (fitting < count) throw full();
+                    before(Operation.PREALLOCATE, path);
+                    if (writable < count) throw diskFull();
                 } catch (IOException e) {
-                    grow(from, from + fitting / 2);
+                    grow(from, from + writable / 2);
                     throw e;
                 }
                 grow(from, from + count);
@@ -489,7 +496,7 @@ public final class SimulatedDisk implements FileIo {
         public void truncate(long size) throws IOException {
             synchronized (SimulatedDisk.this) {
                 requireWritable();
-                before(Call.TRUNCATE, path);
+                before(Operation.TRUNCATE, path);
                 if (size < inode.size) inode.resize((int) size);
             }
         }
@@ -502,7 +509,7 @@ public final class SimulatedDisk implements FileIo {
         }
 
         private void markDirty(int from, int to) {
-            if (to > from) inode.dirty.set(from / SECTOR, (to - 1) / SECTOR + 1);
+            if (to > from) inode.dirty.set(from / SECTOR_BYTES, (to - 1) / SECTOR_BYTES + 1);
         }
 
         private void requireOpen() throws IOException {

@@ -3,11 +3,11 @@ package io.quorate.spi.storage.tck;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.Cursor;
-import io.quorate.spi.storage.Install;
 import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.WriteBatch;
@@ -23,25 +23,27 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /** What a state store should hold after a commit: the oracle of the random tests. Immutable. */
-record StateModel(Applied applied, Map<Keyspace, TreeMap<byte[], byte[]>> spaces) {
+record StateModel(LogPosition applied, Map<Keyspace, TreeMap<byte[], byte[]>> keyspaces) {
     static StateModel of(StateStore store) {
-        Map<Keyspace, TreeMap<byte[], byte[]>> spaces = new HashMap<>();
+        Map<Keyspace, TreeMap<byte[], byte[]>> keyspaces = new HashMap<>();
         try (ReadView view = store.view()) {
             for (Keyspace keyspace : StateStoreContract.KEYSPACES) {
-                spaces.put(keyspace, content(view, keyspace, null, null, false));
+                keyspaces.put(keyspace, readRange(view, keyspace, null, null, false));
             }
-            return new StateModel(view.applied(), spaces);
+            return new StateModel(view.applied(), keyspaces);
         }
     }
 
-    private static TreeMap<byte[], byte[]> content(
+    private static TreeMap<byte[], byte[]> readRange(
             ReadView view, Keyspace keyspace, byte[] from, byte[] to, boolean descending) {
         TreeMap<byte[], byte[]> map = new TreeMap<>(Arrays::compareUnsigned);
         byte[] last = null;
         try (Cursor cursor = view.cursor(keyspace, from, to, descending)) {
             while (cursor.next()) {
-                int order = last == null ? 1 : Arrays.compareUnsigned(cursor.key(), last);
-                assertTrue(last == null || (descending ? order < 0 : order > 0), "order of keys");
+                int comparison = last == null ? 1 : Arrays.compareUnsigned(cursor.key(), last);
+                assertTrue(
+                        last == null || (descending ? comparison < 0 : comparison > 0),
+                        "order of keys");
                 last = cursor.key();
                 map.put(last, cursor.value());
             }
@@ -49,16 +51,16 @@ record StateModel(Applied applied, Map<Keyspace, TreeMap<byte[], byte[]>> spaces
         return map;
     }
 
-    private StateModel copy(Applied at) {
+    private StateModel copy(LogPosition position) {
         Map<Keyspace, TreeMap<byte[], byte[]>> copy = new HashMap<>();
-        spaces.forEach((keyspace, map) -> copy.put(keyspace, new TreeMap<>(map)));
-        return new StateModel(at, copy);
+        keyspaces.forEach((keyspace, map) -> copy.put(keyspace, new TreeMap<>(map)));
+        return new StateModel(position, copy);
     }
 
     /** With one more key, committed at the next index. */
     StateModel with(Keyspace keyspace, byte[] key, byte[] value) {
-        StateModel next = copy(new Applied(applied.index() + 1, applied.term()));
-        next.spaces.get(keyspace).put(key, value);
+        StateModel next = copy(new LogPosition(applied.index() + 1, applied.term()));
+        next.keyspaces.get(keyspace).put(key, value);
         return next;
     }
 
@@ -69,25 +71,26 @@ record StateModel(Applied applied, Map<Keyspace, TreeMap<byte[], byte[]>> spaces
     /**
      * Does something that is allowed to the store and says what it should hold then.
      *
-     * @param attempt gets what the store should hold, before the store is asked
-     * @param forced gets the future of a forced commit, and the state as of it
+     * @param onAttempt gets what the store should hold, before the store is asked
+     * @param onSync gets the future of a forced commit, and the state as of it
      */
     StateModel randomStep(
             Random random,
             StateStore store,
-            Consumer<StateModel> attempt,
-            BiConsumer<CompletableFuture<Void>, StateModel> forced) {
-        int dice = random.nextInt(100);
-        if (dice == 0) store.defragment();
-        if (dice == 1) return install(random, store, attempt, forced);
-        Applied at = new Applied(applied.index() + 1 + random.nextInt(2), applied.term());
-        StateModel next = copy(at);
+            Consumer<StateModel> onAttempt,
+            BiConsumer<CompletableFuture<Void>, StateModel> onSync) {
+        int roll = random.nextInt(100);
+        if (roll == 0) store.defragment();
+        if (roll == 1) return install(random, store, onAttempt, onSync);
+        LogPosition position =
+                new LogPosition(applied.index() + 1 + random.nextInt(2), applied.term());
+        StateModel next = copy(position);
         WriteBatch batch = next.randomBatch(random);
-        boolean force = random.nextInt(20) == 0;
-        attempt.accept(next);
+        boolean sync = random.nextInt(20) == 0;
+        onAttempt.accept(next);
         CompletableFuture<Void> future =
-                store.commit(batch, at, force ? Durability.FORCE : Durability.LAZY);
-        if (force) forced.accept(future, next);
+                store.commit(batch, position, sync ? Durability.SYNC : Durability.LAZY);
+        if (sync) onSync.accept(future, next);
         return next;
     }
 
@@ -98,13 +101,13 @@ record StateModel(Applied applied, Map<Keyspace, TreeMap<byte[], byte[]>> spaces
             Keyspace keyspace =
                     StateStoreContract.KEYSPACES.get(
                             random.nextInt(StateStoreContract.KEYSPACES.size()));
-            TreeMap<byte[], byte[]> map = spaces.get(keyspace);
+            TreeMap<byte[], byte[]> map = keyspaces.get(keyspace);
             byte[] key = randomKey(random);
-            int dice = random.nextInt(200);
-            if (dice == 0) {
+            int roll = random.nextInt(200);
+            if (roll == 0) {
                 batch.clear(keyspace);
                 map.clear();
-            } else if (dice < 70) {
+            } else if (roll < 70) {
                 batch.delete(keyspace, key);
                 map.remove(key);
             } else {
@@ -126,19 +129,20 @@ record StateModel(Applied applied, Map<Keyspace, TreeMap<byte[], byte[]>> spaces
     private StateModel install(
             Random random,
             StateStore store,
-            Consumer<StateModel> attempt,
-            BiConsumer<CompletableFuture<Void>, StateModel> forced) {
-        Applied at = new Applied(applied.index() + random.nextInt(10), applied.term() + 1);
-        StateModel next = copy(at);
+            Consumer<StateModel> onAttempt,
+            BiConsumer<CompletableFuture<Void>, StateModel> onSync) {
+        LogPosition position =
+                new LogPosition(applied.index() + random.nextInt(10), applied.term() + 1);
+        StateModel next = copy(position);
         next.randomBatch(random);
-        attempt.accept(next);
-        try (Install install = store.beginInstall(at)) {
+        onAttempt.accept(next);
+        try (SnapshotInstaller install = store.beginInstall(position)) {
             for (Keyspace keyspace : StateStoreContract.KEYSPACES) {
-                next.spaces.get(keyspace).forEach((k, v) -> install.put(keyspace, k, v));
+                next.keyspaces.get(keyspace).forEach((k, v) -> install.put(keyspace, k, v));
             }
             install.commit();
         }
-        forced.accept(CompletableFuture.completedFuture(null), next);
+        onSync.accept(CompletableFuture.completedFuture(null), next);
         return next;
     }
 
@@ -152,14 +156,15 @@ record StateModel(Applied applied, Map<Keyspace, TreeMap<byte[], byte[]>> spaces
         try (ReadView view = store.view()) {
             for (Keyspace keyspace : StateStoreContract.KEYSPACES) {
                 NavigableMap<byte[], byte[]> expected =
-                        spaces.get(keyspace).subMap(from, true, to, false);
+                        keyspaces.get(keyspace).subMap(from, true, to, false);
                 for (boolean descending : new boolean[] {false, true}) {
-                    String found =
-                            difference(expected, content(view, keyspace, from, to, descending));
-                    assertEquals("", found);
+                    String difference =
+                            difference(expected, readRange(view, keyspace, from, to, descending));
+                    assertEquals("", difference);
                 }
                 byte[] key = randomKey(random);
-                assertTrue(Arrays.equals(spaces.get(keyspace).get(key), view.get(keyspace, key)));
+                assertTrue(
+                        Arrays.equals(keyspaces.get(keyspace).get(key), view.get(keyspace, key)));
             }
         }
     }
@@ -169,25 +174,26 @@ record StateModel(Applied applied, Map<Keyspace, TreeMap<byte[], byte[]>> spaces
         try (ReadView view = store.view()) {
             if (!view.applied().equals(applied)) return view.applied() + ", not " + applied;
             for (Keyspace keyspace : StateStoreContract.KEYSPACES) {
-                String found =
+                String actual =
                         difference(
-                                spaces.get(keyspace), content(view, keyspace, null, null, false));
-                if (!found.isEmpty()) return keyspace + ": " + found;
+                                keyspaces.get(keyspace),
+                                readRange(view, keyspace, null, null, false));
+                if (!actual.isEmpty()) return keyspace + ": " + actual;
             }
         }
         return "";
     }
 
     private static String difference(
-            NavigableMap<byte[], byte[]> expected, NavigableMap<byte[], byte[]> found) {
+            NavigableMap<byte[], byte[]> expected, NavigableMap<byte[], byte[]> actual) {
         for (Map.Entry<byte[], byte[]> entry : expected.entrySet()) {
-            byte[] value = found.get(entry.getKey());
+            byte[] value = actual.get(entry.getKey());
             if (!Arrays.equals(value, entry.getValue())) {
                 return "wrong value of " + Arrays.toString(entry.getKey());
             }
         }
-        return expected.size() == found.size()
+        return expected.size() == actual.size()
                 ? ""
-                : found.size() + " keys, not " + expected.size();
+                : actual.size() + " keys, not " + expected.size();
     }
 }

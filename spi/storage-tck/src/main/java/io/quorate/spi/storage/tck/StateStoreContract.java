@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.quorate.spi.storage.Applied;
 import io.quorate.spi.storage.Cursor;
-import io.quorate.spi.storage.Install;
 import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
@@ -40,10 +40,10 @@ public abstract class StateStoreContract {
     static final Keyspace META = new Keyspace(1, "meta");
     static final Keyspace LAST = new Keyspace(255, "last");
     static final List<Keyspace> KEYSPACES = List.of(KEYS, META, LAST);
-    private static final long WAIT_SECONDS = 60;
+    private static final long TIMEOUT_SECONDS = 60;
 
     /** What every backend takes in one batch, see {@link StorageProvider.Capabilities}. */
-    static final long BATCH_BYTES = 64 << 20;
+    static final long MIN_BATCH_LIMIT_BYTES = 64 << 20;
 
     @TempDir Path directory;
     private StateStore store;
@@ -53,14 +53,17 @@ public abstract class StateStoreContract {
     protected abstract StorageProvider provider();
 
     /** Settings that make files small, so that a test sees many of them. */
-    protected Map<String, String> smallFiles() {
+    protected Map<String, String> smallFileSettings() {
         return Map.of();
     }
 
     @BeforeEach
     void openStore() {
         assumeTrue(provider().parts().contains(StorageProvider.Part.STATE), "holds no state");
-        store = provider().openState(StorageTesting.env(directory).with(smallFiles()));
+        store =
+                provider()
+                        .openState(
+                                TestStorageEnv.forDirectory(directory).with(smallFileSettings()));
     }
 
     @AfterEach
@@ -79,16 +82,16 @@ public abstract class StateStoreContract {
     }
 
     private void commit(WriteBatch batch) {
-        store.commit(batch, new Applied(++index, 1), Durability.LAZY).join();
+        store.commit(batch, new LogPosition(++index, 1), Durability.LAZY).join();
     }
 
-    private void force() {
-        force(new Applied(++index, 1));
+    private void sync() {
+        sync(new LogPosition(++index, 1));
     }
 
-    private void force(Applied at) {
-        store.commit(new WriteBatch(), at, Durability.FORCE)
-                .orTimeout(WAIT_SECONDS, TimeUnit.SECONDS)
+    private void sync(LogPosition position) {
+        store.commit(new WriteBatch(), position, Durability.SYNC)
+                .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .join();
     }
 
@@ -110,15 +113,15 @@ public abstract class StateStoreContract {
         return keys;
     }
 
-    private static void assertKeys(List<byte[]> expected, List<byte[]> found) {
-        assertEquals(expected.size(), found.size());
-        for (int i = 0; i < expected.size(); i++) assertArrayEquals(expected.get(i), found.get(i));
+    private static void assertKeys(List<byte[]> expected, List<byte[]> actual) {
+        assertEquals(expected.size(), actual.size());
+        for (int i = 0; i < expected.size(); i++) assertArrayEquals(expected.get(i), actual.get(i));
     }
 
     @Test
     void newStoreIsEmpty() {
-        assertEquals(Applied.NONE, store.applied());
-        assertEquals(Applied.NONE, store.durableApplied());
+        assertEquals(LogPosition.NONE, store.applied());
+        assertEquals(LogPosition.NONE, store.durableApplied());
         assertEquals(0, store.sizeInUse());
         try (ReadView view = store.view()) {
             assertNull(view.get(KEYS, bytes("a")));
@@ -154,26 +157,26 @@ public abstract class StateStoreContract {
                         keys(view, KEYS, key(0, 0), key(128), true));
                 assertKeys(List.of(), keys(view, KEYS, key(128), key(0), false));
             }
-            force();
+            sync();
         }
     }
 
     @Test
-    void emptyValuesAreValues() {
+    void storesEmptyValues() {
         commit(put(KEYS, bytes("k"), new byte[0]));
-        force();
+        sync();
         try (ReadView view = store.view()) {
             assertArrayEquals(new byte[0], view.get(KEYS, bytes("k")));
         }
     }
 
     @Test
-    void largeKeysAndValuesFit() {
+    void acceptsLargeKeysAndValues() {
         byte[] key = new byte[32 << 10];
         byte[] value = new byte[8 << 20];
         new Random(3).nextBytes(value);
         commit(put(KEYS, key, value));
-        force();
+        sync();
         try (ReadView view = store.view()) {
             assertArrayEquals(value, view.get(KEYS, key));
         }
@@ -184,40 +187,47 @@ public abstract class StateStoreContract {
      * -Dstorage.scale=K}: up to K times that, as far as the heap has room for the copies.
      */
     @Test
-    void aBatchAsLargeAsPromisedFits(@TempDir Path home) {
-        StorageProvider.Capabilities promised = provider().capabilities();
-        long heap = Math.max(BATCH_BYTES, Runtime.getRuntime().maxMemory() / 16);
-        long scaled = Math.min(heap, BATCH_BYTES * Seeds.scaled(1));
-        long most = Math.min(promised.maxBatchBytes(), scaled);
-        assertTrue(most >= BATCH_BYTES, "only " + most + " bytes are promised");
-        WriteBatch rows = new WriteBatch();
-        for (int i = 0; rows.bytes() < most; i++) {
+    void acceptsBatchOfAdvertisedSize(@TempDir Path storeDirectory) {
+        StorageProvider.Capabilities capabilities = provider().capabilities();
+        long heap = Math.max(MIN_BATCH_LIMIT_BYTES, Runtime.getRuntime().maxMemory() / 16);
+        long scaled = Math.min(heap, MIN_BATCH_LIMIT_BYTES * Seeds.scaled(1));
+        long batchBytes = Math.min(capabilities.maxBatchBytes(), scaled);
+        assertTrue(
+                batchBytes >= MIN_BATCH_LIMIT_BYTES, "only " + batchBytes + " bytes are promised");
+        WriteBatch batch = new WriteBatch();
+        for (int i = 0; batch.bytes() < batchBytes; i++) {
             byte[] key = bytes("%04d".formatted(i));
-            rows.put(META, key, random((int) Math.min(1 << 20, most - rows.bytes()) - key.length));
+            batch.put(
+                    META,
+                    key,
+                    randomBytes((int) Math.min(1 << 20, batchBytes - batch.bytes()) - key.length));
         }
-        byte[] key = random((int) Math.min(promised.maxKeyBytes(), most / 2));
-        byte[] value = random((int) Math.min(promised.maxValueBytes(), most - key.length));
-        StateStore large = provider().openState(StorageTesting.env(home));
+        byte[] key = randomBytes((int) Math.min(capabilities.maxKeyBytes(), batchBytes / 2));
+        byte[] value =
+                randomBytes((int) Math.min(capabilities.maxValueBytes(), batchBytes - key.length));
+        StateStore large = provider().openState(TestStorageEnv.forDirectory(storeDirectory));
         try {
-            assertReadBack(large, rows, new Applied(1, 1));
-            assertReadBack(large, put(KEYS, key, value), new Applied(2, 1));
+            assertReadBack(large, batch, new LogPosition(1, 1));
+            assertReadBack(large, put(KEYS, key, value), new LogPosition(2, 1));
         } finally {
             large.close();
         }
     }
 
-    private static void assertReadBack(StateStore store, WriteBatch batch, Applied at) {
-        store.commit(batch, at, Durability.FORCE).orTimeout(WAIT_SECONDS, TimeUnit.SECONDS).join();
+    private static void assertReadBack(StateStore store, WriteBatch batch, LogPosition position) {
+        store.commit(batch, position, Durability.SYNC)
+                .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .join();
         try (ReadView view = store.view()) {
             for (WriteBatch.Op op : batch.ops()) {
                 WriteBatch.Put written = (WriteBatch.Put) op;
-                byte[] found = view.get(written.keyspace(), written.key());
-                assertArrayEquals(written.value(), found);
+                byte[] actual = view.get(written.keyspace(), written.key());
+                assertArrayEquals(written.value(), actual);
             }
         }
     }
 
-    private static byte[] random(int length) {
+    private static byte[] randomBytes(int length) {
         byte[] bytes = new byte[length];
         new Random(length).nextBytes(bytes);
         return bytes;
@@ -225,50 +235,51 @@ public abstract class StateStoreContract {
 
     /** Short and long values, in memory and in files, asked for more and for less than there is. */
     @Test
-    void valueEndsAreWhatTheValueBeginsAndEndsWith() {
+    void readPrefixAndSuffixMatchesValue() {
         Random random = new Random(7);
         for (int length : new int[] {0, 1, 15, 16, 130, 143, 511, 512, 513, 5000, 5000, 70_000}) {
             byte[] value = new byte[length];
             random.nextBytes(value);
-            commit(put(KEYS, number(random.nextInt(1_000_000)), value));
+            commit(put(KEYS, numberedKey(random.nextInt(1_000_000)), value));
         }
         for (int round = 0; round < 3; round++) {
             try (ReadView view = store.view();
                     Cursor cursor = view.cursor(KEYS, null, null, round == 1)) {
                 while (cursor.next()) {
                     byte[] value = view.get(KEYS, cursor.key());
-                    for (int asked : new int[] {0, 16, 128, 1000}) {
-                        assertEnds(value, cursor, asked, asked / 8);
-                        assertEnds(value, cursor, asked / 8, asked);
+                    for (int bufferSize : new int[] {0, 16, 128, 1000}) {
+                        assertPrefixAndSuffix(value, cursor, bufferSize, bufferSize / 8);
+                        assertPrefixAndSuffix(value, cursor, bufferSize / 8, bufferSize);
                     }
                     assertArrayEquals(value, cursor.value());
                 }
             }
-            if (round == 0) force();
+            if (round == 0) sync();
             if (round == 1) store.defragment();
         }
     }
 
-    private static void assertEnds(byte[] value, Cursor cursor, int firstAsked, int lastAsked) {
-        byte[] first = new byte[firstAsked];
-        byte[] last = new byte[lastAsked];
-        assertEquals(value.length, cursor.valueEnds(first, last));
-        int firstThere = Math.min(firstAsked, value.length);
-        int lastThere = Math.min(lastAsked, value.length);
-        assertTrue(Arrays.equals(first, 0, firstThere, value, 0, firstThere), "first bytes");
+    private static void assertPrefixAndSuffix(
+            byte[] value, Cursor cursor, int prefixSize, int suffixSize) {
+        byte[] prefix = new byte[prefixSize];
+        byte[] suffix = new byte[suffixSize];
+        assertEquals(value.length, cursor.readPrefixAndSuffix(prefix, suffix));
+        int prefixLength = Math.min(prefixSize, value.length);
+        int suffixLength = Math.min(suffixSize, value.length);
+        assertTrue(Arrays.equals(prefix, 0, prefixLength, value, 0, prefixLength), "first bytes");
         assertTrue(
                 Arrays.equals(
-                        last,
-                        lastAsked - lastThere,
-                        lastAsked,
+                        suffix,
+                        suffixSize - suffixLength,
+                        suffixSize,
                         value,
-                        value.length - lastThere,
+                        value.length - suffixLength,
                         value.length),
                 "last bytes");
     }
 
     @Test
-    void laterOperationsOfABatchWin() {
+    void lastOperationInBatchWins() {
         WriteBatch batch = new WriteBatch();
         batch.put(KEYS, bytes("a"), bytes("1"));
         batch.delete(KEYS, bytes("a"));
@@ -288,9 +299,9 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void clearHidesWhatOlderFilesHold() {
+    void clearRemovesPreviouslySyncedKeys() {
         for (Keyspace keyspace : KEYSPACES) commit(put(keyspace, bytes("old"), bytes("1")));
-        force();
+        sync();
         WriteBatch batch = new WriteBatch();
         batch.clear(KEYS);
         batch.put(KEYS, bytes("new"), bytes("2"));
@@ -301,47 +312,47 @@ public abstract class StateStoreContract {
                 assertKeys(List.of(bytes("new")), keys(view, KEYS, null, null, false));
                 assertKeys(List.of(bytes("old")), keys(view, LAST, null, null, true));
             }
-            if (round == 0) force();
+            if (round == 0) sync();
             if (round == 1) store.defragment();
         }
     }
 
     @Test
-    void positionsMustNotGoBack() {
+    void commitRejectsDecreasingIndex() {
         commit(put(KEYS, bytes("a"), bytes("1")));
         commit(put(KEYS, bytes("a"), bytes("2")));
         assertThrows(
                 IllegalArgumentException.class,
-                () -> store.commit(new WriteBatch(), new Applied(1, 1), Durability.LAZY));
-        assertEquals(new Applied(2, 1), store.applied());
+                () -> store.commit(new WriteBatch(), new LogPosition(1, 1), Durability.LAZY));
+        assertEquals(new LogPosition(2, 1), store.applied());
     }
 
     @Test
-    void forceMakesThePositionDurable() {
+    void syncAdvancesDurablePosition() {
         commit(put(KEYS, bytes("a"), bytes("1")));
-        force();
-        assertEquals(new Applied(2, 1), store.durableApplied());
-        assertEquals(new Applied(2, 1), store.applied());
+        sync();
+        assertEquals(new LogPosition(2, 1), store.durableApplied());
+        assertEquals(new LogPosition(2, 1), store.applied());
     }
 
     @Test
-    void viewsSeeOneMoment() {
+    void viewIsIsolatedFromLaterChanges() {
         commit(put(KEYS, bytes("a"), bytes("1")));
         try (ReadView before = store.view()) {
             commit(put(KEYS, bytes("a"), bytes("2")));
             commit(put(KEYS, bytes("b"), bytes("2")));
-            force();
+            sync();
             WriteBatch clear = new WriteBatch();
             clear.clear(KEYS);
             commit(clear);
-            force();
+            sync();
             store.defragment();
-            try (Install install = store.beginInstall(new Applied(++index, 2))) {
-                install.put(KEYS, bytes("z"), bytes("9"));
-                install.commit();
+            try (SnapshotInstaller installer = store.beginInstall(new LogPosition(++index, 2))) {
+                installer.put(KEYS, bytes("z"), bytes("9"));
+                installer.commit();
             }
             store.defragment();
-            assertEquals(new Applied(1, 1), before.applied());
+            assertEquals(new LogPosition(1, 1), before.applied());
             assertArrayEquals(bytes("1"), before.get(KEYS, bytes("a")));
             assertKeys(List.of(bytes("a")), keys(before, KEYS, null, null, false));
         }
@@ -351,12 +362,12 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void aThousandViewsStayOpen() {
+    void supportsThousandOpenViews() {
         List<ReadView> views = new ArrayList<>();
         for (int i = 0; i < 1000; i++) {
             commit(put(KEYS, bytes("k"), bytes("" + i)));
             views.add(store.view());
-            if (i % 100 == 0) force();
+            if (i % 100 == 0) sync();
         }
         for (int i = 0; i < 1000; i++) {
             assertArrayEquals(bytes("" + i), views.get(i).get(KEYS, bytes("k")));
@@ -365,27 +376,29 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void viewsCloseFromAnyThreadAndThenRefuse() {
+    void viewClosedByAnotherThreadRejectsReads() {
         commit(put(KEYS, bytes("a"), bytes("1")));
-        force();
+        sync();
         ReadView view = store.view();
         Cursor cursor = view.cursor(KEYS, null, null, false);
-        CompletableFuture.runAsync(view::close).orTimeout(WAIT_SECONDS, TimeUnit.SECONDS).join();
+        CompletableFuture.runAsync(view::close).orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
         view.close();
-        assertThrows(StorageException.Closed.class, () -> view.get(KEYS, bytes("a")));
-        assertThrows(StorageException.Closed.class, cursor::next);
+        assertThrows(StorageException.ClosedException.class, () -> view.get(KEYS, bytes("a")));
+        assertThrows(StorageException.ClosedException.class, cursor::next);
     }
 
-    /** More than any cache holds under {@link #smallFiles}, so that all threads read files. */
+    /**
+     * More than any cache holds under {@link #smallFileSettings}, so that all threads read files.
+     */
     @Test
-    void manyThreadsReadWhileCommitsGoOn() {
-        int rows = 20_000;
-        for (int from = 0; from < rows; from += 1000) {
+    void supportsConcurrentReadsDuringCommits() {
+        int recordCount = 20_000;
+        for (int from = 0; from < recordCount; from += 1000) {
             WriteBatch batch = new WriteBatch();
-            for (int i = from; i < from + 1000; i++) batch.put(KEYS, number(i), valueOf(i));
+            for (int i = from; i < from + 1000; i++) batch.put(KEYS, numberedKey(i), valueOf(i));
             commit(batch);
         }
-        force();
+        sync();
         List<CompletableFuture<Void>> readers = new ArrayList<>();
         for (int thread = 0; thread < 4; thread++) {
             Random random = new Random(thread);
@@ -394,7 +407,9 @@ public abstract class StateStoreContract {
             Thread.ofPlatform()
                     .start(() -> {
                         try {
-                            for (int i = 0; i < 3000; i++) readSome(random.nextInt(rows));
+                            for (int i = 0; i < 3000; i++) {
+                                assertReadable(random.nextInt(recordCount));
+                            }
                             done.complete(null);
                         } catch (Throwable e) {
                             done.completeExceptionally(e);
@@ -404,41 +419,42 @@ public abstract class StateStoreContract {
         // Commits go on, so that views are of many moments, and are made while others begin.
         CompletableFuture<Void> all =
                 CompletableFuture.allOf(readers.toArray(CompletableFuture[]::new));
-        for (int i = 0; !all.isDone(); i++) commit(put(META, number(i % 100), valueOf(i)));
+        for (int i = 0; !all.isDone(); i++) commit(put(META, numberedKey(i % 100), valueOf(i)));
         for (CompletableFuture<Void> reader : readers) {
-            reader.orTimeout(WAIT_SECONDS, TimeUnit.SECONDS).join();
+            reader.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
         }
     }
 
-    private void readSome(int row) {
+    private void assertReadable(int number) {
         try (ReadView view = store.view();
-                Cursor cursor = view.cursor(KEYS, number(row), number(row + 3), false)) {
-            assertArrayEquals(valueOf(row), view.get(KEYS, number(row)));
+                Cursor cursor =
+                        view.cursor(KEYS, numberedKey(number), numberedKey(number + 3), false)) {
+            assertArrayEquals(valueOf(number), view.get(KEYS, numberedKey(number)));
             assertTrue(cursor.next());
-            assertArrayEquals(number(row), cursor.key());
-            assertArrayEquals(valueOf(row), cursor.value());
+            assertArrayEquals(numberedKey(number), cursor.key());
+            assertArrayEquals(valueOf(number), cursor.value());
         }
     }
 
-    private static byte[] number(int row) {
-        return bytes("%08d".formatted(row));
+    private static byte[] numberedKey(int number) {
+        return bytes("%08d".formatted(number));
     }
 
-    private static byte[] valueOf(int row) {
-        byte[] value = new byte[100 + row % 50];
-        new Random(row).nextBytes(value);
+    private static byte[] valueOf(int number) {
+        byte[] value = new byte[100 + number % 50];
+        new Random(number).nextBytes(value);
         return value;
     }
 
     @Test
-    void sizeInUseFollowsWhatIsLive() {
+    void sizeInUseTracksLiveData() {
         Random random = new Random(5);
         for (int i = 0; i < 200; i++) {
             byte[] value = new byte[1000];
             random.nextBytes(value);
             commit(put(KEYS, bytes("%05d".formatted(i)), value));
         }
-        force();
+        sync();
         long full = store.sizeInUse();
         assertTrue(full >= 200 * 1000, "in use " + full);
         for (int i = 0; i < 180; i++) {
@@ -446,76 +462,76 @@ public abstract class StateStoreContract {
             batch.delete(KEYS, bytes("%05d".formatted(i)));
             commit(batch);
         }
-        long left = store.sizeInUse();
-        assertTrue(left < full / 5, left + " in use of " + full);
+        long remaining = store.sizeInUse();
+        assertTrue(remaining < full / 5, remaining + " in use of " + full);
         store.defragment();
-        assertEquals(left, store.sizeInUse());
+        assertEquals(remaining, store.sizeInUse());
         assertTrue(store.sizeOnDisk() < full / 2, store.sizeOnDisk() + " on disk of " + full);
         store.verify();
     }
 
     @Test
-    void overwritingDoesNotGrowWhatIsInUse() {
+    void overwritingDoesNotGrowSizeInUse() {
         for (int i = 0; i < 50; i++) {
             commit(put(META, bytes("same"), new byte[500]));
-            if (i % 10 == 0) force();
+            if (i % 10 == 0) sync();
         }
         assertTrue(store.sizeInUse() < 1000, "in use " + store.sizeInUse());
     }
 
     @Test
-    void installReplacesEverythingAtOnce() {
+    void installReplacesStateAtomically() {
         for (Keyspace keyspace : KEYSPACES) commit(put(keyspace, bytes("old"), bytes("1")));
-        force();
-        try (Install install = store.beginInstall(new Applied(900, 7))) {
+        sync();
+        try (SnapshotInstaller installer = store.beginInstall(new LogPosition(900, 7))) {
             for (int i = 0; i < 5000; i++) {
-                install.put(KEYS, bytes("%05d".formatted(i)), bytes("v" + i));
+                installer.put(KEYS, bytes("%05d".formatted(i)), bytes("v" + i));
             }
-            install.put(LAST, bytes("x"), bytes("y"));
+            installer.put(LAST, bytes("x"), bytes("y"));
             try (ReadView view = store.view()) {
                 assertArrayEquals(bytes("1"), view.get(KEYS, bytes("old")));
             }
-            install.commit();
+            installer.commit();
         }
-        assertEquals(new Applied(900, 7), store.applied());
-        assertEquals(new Applied(900, 7), store.durableApplied());
+        assertEquals(new LogPosition(900, 7), store.applied());
+        assertEquals(new LogPosition(900, 7), store.durableApplied());
         try (ReadView view = store.view()) {
             assertNull(view.get(KEYS, bytes("old")));
             assertNull(view.get(META, bytes("old")));
             assertArrayEquals(bytes("v4999"), view.get(KEYS, bytes("04999")));
             assertEquals(5000, keys(view, KEYS, null, null, false).size());
         }
-        store.commit(put(KEYS, bytes("zz"), bytes("1")), new Applied(901, 7), Durability.FORCE)
-                .orTimeout(WAIT_SECONDS, TimeUnit.SECONDS)
+        store.commit(put(KEYS, bytes("zz"), bytes("1")), new LogPosition(901, 7), Durability.SYNC)
+                .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .join();
         store.verify();
     }
 
     @Test
-    void keyspacesOfAnInstallComeInOrderOfId() {
-        try (Install install = store.beginInstall(new Applied(900, 7))) {
-            install.put(META, bytes("b"), bytes("1"));
+    void installRejectsKeyspacesOutOfOrder() {
+        try (SnapshotInstaller installer = store.beginInstall(new LogPosition(900, 7))) {
+            installer.put(META, bytes("b"), bytes("1"));
             assertThrows(
                     IllegalArgumentException.class,
-                    () -> install.put(KEYS, bytes("c"), bytes("of a keyspace before")));
+                    () -> installer.put(KEYS, bytes("c"), bytes("of a keyspace before")));
         }
     }
 
     @Test
-    void commitsMadeDuringAnInstallAreLostWithTheOldState() {
+    void installDiscardsConcurrentCommits() {
         commit(put(KEYS, bytes("old"), bytes("1")));
-        try (Install install = store.beginInstall(new Applied(900, 7))) {
-            install.put(KEYS, bytes("new"), bytes("2"));
+        try (SnapshotInstaller installer = store.beginInstall(new LogPosition(900, 7))) {
+            installer.put(KEYS, bytes("new"), bytes("2"));
             commit(put(KEYS, bytes("lazy"), bytes("3")));
-            force();
+            sync();
             commit(put(META, bytes("late"), bytes("4")));
             try (ReadView view = store.view()) {
                 assertArrayEquals(bytes("3"), view.get(KEYS, bytes("lazy")));
             }
-            install.commit();
+            installer.commit();
         }
-        force(new Applied(901, 7));
-        assertEquals(new Applied(901, 7), store.durableApplied());
+        sync(new LogPosition(901, 7));
+        assertEquals(new LogPosition(901, 7), store.durableApplied());
         try (ReadView view = store.view()) {
             assertKeys(List.of(bytes("new")), keys(view, KEYS, null, null, false));
             assertKeys(List.of(), keys(view, META, null, null, false));
@@ -523,57 +539,57 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void aPreparedInstallShowsWithItsCommitOnly() {
+    void preparedInstallIsInvisibleUntilCommitted() {
         commit(put(KEYS, bytes("old"), bytes("1")));
-        Install dropped = store.beginInstall(new Applied(900, 7));
-        dropped.put(KEYS, bytes("new"), bytes("2"));
-        dropped.prepare();
-        dropped.close();
-        try (Install install = store.beginInstall(new Applied(901, 7))) {
-            install.put(KEYS, bytes("new"), bytes("3"));
-            install.prepare();
+        SnapshotInstaller abandoned = store.beginInstall(new LogPosition(900, 7));
+        abandoned.put(KEYS, bytes("new"), bytes("2"));
+        abandoned.prepare();
+        abandoned.close();
+        try (SnapshotInstaller installer = store.beginInstall(new LogPosition(901, 7))) {
+            installer.put(KEYS, bytes("new"), bytes("3"));
+            installer.prepare();
             try (ReadView view = store.view()) {
                 assertArrayEquals(bytes("1"), view.get(KEYS, bytes("old")));
             }
-            install.commit();
+            installer.commit();
         }
         try (ReadView view = store.view()) {
             assertArrayEquals(bytes("3"), view.get(KEYS, bytes("new")));
             assertNull(view.get(KEYS, bytes("old")));
         }
-        assertEquals(new Applied(901, 7), store.durableApplied());
+        assertEquals(new LogPosition(901, 7), store.durableApplied());
     }
 
     @Test
-    void installWithoutCommitLeavesNoTrace() {
+    void uncommittedInstallHasNoEffect() {
         commit(put(KEYS, bytes("old"), bytes("1")));
-        try (Install install = store.beginInstall(new Applied(900, 7))) {
-            install.put(KEYS, bytes("new"), bytes("2"));
+        try (SnapshotInstaller installer = store.beginInstall(new LogPosition(900, 7))) {
+            installer.put(KEYS, bytes("new"), bytes("2"));
             assertThrows(
-                    IllegalStateException.class, () -> store.beginInstall(new Applied(901, 7)));
+                    IllegalStateException.class, () -> store.beginInstall(new LogPosition(901, 7)));
             assertThrows(
                     IllegalArgumentException.class,
-                    () -> install.put(KEYS, bytes("new"), bytes("not ascending")));
+                    () -> installer.put(KEYS, bytes("new"), bytes("not ascending")));
         }
-        assertEquals(new Applied(1, 1), store.applied());
+        assertEquals(new LogPosition(1, 1), store.applied());
         try (ReadView view = store.view()) {
             assertArrayEquals(bytes("1"), view.get(KEYS, bytes("old")));
             assertNull(view.get(KEYS, bytes("new")));
         }
-        store.beginInstall(new Applied(902, 7)).close();
+        store.beginInstall(new LogPosition(902, 7)).close();
     }
 
     @Test
-    void commitByAnInterruptedThreadIsDurableOrFails() {
+    void commitAndReadSucceedOnInterruptedThread() {
         Thread.currentThread().interrupt();
         try {
             CompletableFuture<Void> future =
                     store.commit(
                             put(KEYS, bytes("a"), bytes("1")),
-                            new Applied(++index, 1),
-                            Durability.FORCE);
+                            new LogPosition(++index, 1),
+                            Durability.SYNC);
             assertTrue(Thread.interrupted());
-            future.orTimeout(WAIT_SECONDS, TimeUnit.SECONDS).join();
+            future.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
         } finally {
             Thread.interrupted();
         }
@@ -585,19 +601,19 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void callsAfterCloseAreRefused() {
+    void rejectsCallsAfterClose() {
         store.close();
         store.close();
-        assertThrows(StorageException.Closed.class, () -> store.view());
-        assertThrows(StorageException.Closed.class, () -> store.applied());
+        assertThrows(StorageException.ClosedException.class, () -> store.view());
+        assertThrows(StorageException.ClosedException.class, () -> store.applied());
         assertThrows(
-                StorageException.Closed.class,
-                () -> store.commit(new WriteBatch(), new Applied(1, 1), Durability.LAZY));
+                StorageException.ClosedException.class,
+                () -> store.commit(new WriteBatch(), new LogPosition(1, 1), Durability.LAZY));
     }
 
     @Test
-    void randomUseAgreesWithATreeMap() {
-        Seeds.each(
+    void randomOperationsMatchModel() {
+        Seeds.forEachSeed(
                 4,
                 seed -> {
                     Random random = new Random(seed);

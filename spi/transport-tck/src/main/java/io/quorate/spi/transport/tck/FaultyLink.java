@@ -24,9 +24,9 @@ public final class FaultyLink implements AutoCloseable {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     // Guarded by lock.
-    private boolean hanging;
+    private boolean stalled;
     private volatile boolean down;
-    private volatile boolean damaging;
+    private volatile boolean corrupting;
     private volatile boolean closed;
 
     private FaultyLink(ServerSocket server, InetSocketAddress target) {
@@ -59,19 +59,19 @@ public final class FaultyLink implements AutoCloseable {
     }
 
     /** Nothing moves any more, and no side hears of it. New connections are made and hang too. */
-    public void hang() {
-        set(true);
+    public void stall() {
+        setStalled(true);
     }
 
     /** What hung moves on. */
     public void resume() {
-        set(false);
+        setStalled(false);
     }
 
-    private void set(boolean hang) {
+    private void setStalled(boolean stall) {
         lock.lock();
         try {
-            hanging = hang;
+            stalled = stall;
             changed.signalAll();
         } finally {
             lock.unlock();
@@ -79,14 +79,14 @@ public final class FaultyLink implements AutoCloseable {
     }
 
     /** Cuts all connections; new ones are accepted. */
-    public void cut() {
+    public void dropConnections() {
         for (Socket socket : sockets) close(socket);
     }
 
     /** Cuts all connections, and each new one at once, until {@link #up}. */
     public void down() {
         down = true;
-        cut();
+        dropConnections();
     }
 
     public void up() {
@@ -94,8 +94,8 @@ public final class FaultyLink implements AutoCloseable {
     }
 
     /** Flips a bit in all that is sent on from now on. */
-    public void damage(boolean on) {
-        damaging = on;
+    public void setCorrupting(boolean enabled) {
+        corrupting = enabled;
     }
 
     private void accept() {
@@ -118,14 +118,14 @@ public final class FaultyLink implements AutoCloseable {
         }
     }
 
-    private void relay(Socket from, Socket to, boolean forth) {
+    private void relay(Socket from, Socket to, boolean towardsTarget) {
         byte[] bytes = new byte[16 << 10];
         try {
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
             for (int read = in.read(bytes); read >= 0; read = in.read(bytes)) {
-                awaitHealth();
-                if (damaging && forth) bytes[read / 2] ^= 0x10;
+                awaitResume();
+                if (corrupting && towardsTarget) bytes[read / 2] ^= 0x10;
                 out.write(bytes, 0, read);
             }
         } catch (IOException e) {
@@ -138,10 +138,10 @@ public final class FaultyLink implements AutoCloseable {
         }
     }
 
-    private void awaitHealth() {
+    private void awaitResume() {
         lock.lock();
         try {
-            while (hanging && !closed) changed.awaitUninterruptibly();
+            while (stalled && !closed) changed.awaitUninterruptibly();
         } finally {
             lock.unlock();
         }
@@ -163,7 +163,7 @@ public final class FaultyLink implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        set(false);
-        cut();
+        setStalled(false);
+        dropConnections();
     }
 }

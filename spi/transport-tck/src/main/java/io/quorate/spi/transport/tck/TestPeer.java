@@ -3,7 +3,7 @@ package io.quorate.spi.transport.tck;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.HttpFallback;
 import io.quorate.spi.transport.Peer;
-import io.quorate.spi.transport.Refusal;
+import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportHandler;
@@ -31,7 +31,7 @@ final class TestPeer implements AutoCloseable {
     final BlockingQueue<Received> messages = new LinkedBlockingQueue<>();
     final BlockingQueue<Received> snapshots = new LinkedBlockingQueue<>();
     final BlockingQueue<Long> unreachable = new LinkedBlockingQueue<>();
-    final BlockingQueue<Refused> refusals = new LinkedBlockingQueue<>();
+    final BlockingQueue<Rejection> rejections = new LinkedBlockingQueue<>();
     final BlockingQueue<IOException> failedSnapshots = new LinkedBlockingQueue<>();
     final Set<Long> removed = ConcurrentHashMap.newKeySet();
     final AtomicLong roundTrips = new AtomicLong();
@@ -39,7 +39,7 @@ final class TestPeer implements AutoCloseable {
     final AtomicLong receivedBytes = new AtomicLong();
     final AtomicLong sendFailures = new AtomicLong();
     private final boolean secure;
-    private volatile SnapshotTaker taker = InputStream::readAllBytes;
+    private volatile SnapshotReader snapshotReader = InputStream::readAllBytes;
 
     private TestPeer(Options options, TransportProvider provider, Map<String, String> settings) {
         this.id = options.id;
@@ -53,8 +53,8 @@ final class TestPeer implements AutoCloseable {
     }
 
     /** Takes snapshots in this way from now on. */
-    void takeSnapshotsBy(SnapshotTaker how) {
-        taker = how;
+    void setSnapshotReader(SnapshotReader reader) {
+        snapshotReader = reader;
     }
 
     InetSocketAddress address() {
@@ -62,11 +62,11 @@ final class TestPeer implements AutoCloseable {
     }
 
     Peer asPeer() {
-        return at(address());
+        return asPeerAt(address());
     }
 
     /** This member, reached at another address. */
-    Peer at(InetSocketAddress address) {
+    Peer asPeerAt(InetSocketAddress address) {
         String scheme = secure ? "https" : "http";
         return new Peer(id, List.of(scheme + "://localhost:" + address.getPort()));
     }
@@ -77,13 +77,13 @@ final class TestPeer implements AutoCloseable {
     }
 
     /** Turns the body of a snapshot into what is noted of it. */
-    interface SnapshotTaker {
-        byte[] take(InputStream body) throws IOException;
+    interface SnapshotReader {
+        byte[] read(InputStream body) throws IOException;
     }
 
     record Received(long from, byte[] header, byte[] body) {}
 
-    record Refused(long memberId, Refusal reason, String explanation) {}
+    record Rejection(long memberId, RejectionReason reason, String explanation) {}
 
     /** What tells one member from another. */
     record Options(
@@ -96,20 +96,20 @@ final class TestPeer implements AutoCloseable {
             return new Options(id, 0xc1, "3.7.1", Optional.empty(), Optional.empty());
         }
 
-        Options inCluster(long other) {
+        Options withClusterId(long other) {
             return new Options(id, other, version, tls, http);
         }
 
-        Options ofVersion(String other) {
+        Options withVersion(String other) {
             return new Options(id, clusterId, other, tls, http);
         }
 
-        Options with(TransportTls keys) {
-            return new Options(id, clusterId, version, Optional.of(keys), http);
+        Options with(TransportTls tlsConfig) {
+            return new Options(id, clusterId, version, Optional.of(tlsConfig), http);
         }
 
-        Options with(HttpFallback pages) {
-            return new Options(id, clusterId, version, tls, Optional.of(pages));
+        Options with(HttpFallback httpFallback) {
+            return new Options(id, clusterId, version, tls, Optional.of(httpFallback));
         }
     }
 
@@ -138,7 +138,7 @@ final class TestPeer implements AutoCloseable {
         }
 
         @Override
-        public List<InetSocketAddress> listen() {
+        public List<InetSocketAddress> listenAddresses() {
             return List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         }
 
@@ -153,7 +153,7 @@ final class TestPeer implements AutoCloseable {
         }
 
         @Override
-        public Optional<HttpFallback> http() {
+        public Optional<HttpFallback> httpFallback() {
             return options.http;
         }
 
@@ -187,21 +187,21 @@ final class TestPeer implements AutoCloseable {
         private static final byte[] NONE = {};
 
         @Override
-        public Optional<Refusal> admit(Peer from) {
+        public Optional<RejectionReason> admit(Peer from) {
             return removed.contains(from.memberId())
-                    ? Optional.of(Refusal.REMOVED)
+                    ? Optional.of(RejectionReason.REMOVED)
                     : Optional.empty();
         }
 
         @Override
-        public void received(long from, byte[] message) {
+        public void onMessage(long from, byte[] message) {
             messages.add(new Received(from, NONE, message));
         }
 
         @Override
-        public void snapshot(long from, byte[] header, InputStream body) throws IOException {
+        public void onSnapshot(long from, byte[] header, InputStream body) throws IOException {
             try {
-                snapshots.add(new Received(from, header, taker.take(body)));
+                snapshots.add(new Received(from, header, snapshotReader.read(body)));
             } catch (IOException e) {
                 failedSnapshots.add(e);
                 throw e;
@@ -209,13 +209,13 @@ final class TestPeer implements AutoCloseable {
         }
 
         @Override
-        public void unreachable(long to) {
+        public void onUnreachable(long to) {
             unreachable.add(to);
         }
 
         @Override
-        public void refused(long memberId, Refusal reason, String explanation) {
-            refusals.add(new Refused(memberId, reason, explanation));
+        public void onRejected(long memberId, RejectionReason reason, String explanation) {
+            rejections.add(new Rejection(memberId, reason, explanation));
         }
     }
 }

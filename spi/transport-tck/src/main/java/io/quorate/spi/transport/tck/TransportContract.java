@@ -12,14 +12,14 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.spi.transport.Peer;
-import io.quorate.spi.transport.Refusal;
+import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportException;
 import io.quorate.spi.transport.TransportProvider;
 import io.quorate.spi.transport.tck.TestPeer.Options;
 import io.quorate.spi.transport.tck.TestPeer.Received;
-import io.quorate.spi.transport.tck.TestPeer.Refused;
+import io.quorate.spi.transport.tck.TestPeer.Rejection;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -56,18 +56,18 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /**
  * The laws of {@link io.quorate.spi.transport.Transport}, each a test. A plugin extends this and
  * passes. Peers are reached over TCP on the loopback address; for another kind of network say so
- * with {@link #overTcp()}.
+ * with {@link #usesTcp()}.
  */
 @Timeout(120)
 @DisplayNameGeneration(DisplayNameGenerator.Standard.class)
 public abstract class TransportContract {
-    private static final long SECONDS = 30;
+    private static final long TIMEOUT_SECONDS = 30;
 
     /** A member list may contain these. */
     private static final List<String> INVALID_URLS =
             List.of("", "127.0.0.1:9", "http://", "http://a b:1", "http://a:65536", "ftp://a:1");
 
-    private final List<AutoCloseable> open = new ArrayList<>();
+    private final List<AutoCloseable> resources = new ArrayList<>();
 
     /** The plugin under test. */
     protected abstract TransportProvider provider();
@@ -76,18 +76,18 @@ public abstract class TransportContract {
      * Settings that make it give up within about two seconds: later, tests last long; much sooner,
      * it gives up members that are only slow.
      */
-    protected abstract Map<String, String> impatient();
+    protected abstract Map<String, String> shortTimeoutSettings();
 
     /** Settings that let 1 MiB, and no more, wait for a peer. */
-    protected abstract Map<String, String> smallQueue();
+    protected abstract Map<String, String> smallQueueSettings();
 
     /** Whether peers connect by TCP to the addresses of their URLs. */
-    protected boolean overTcp() {
+    protected boolean usesTcp() {
         return true;
     }
 
     /** Whether peers can have {@code https} URLs; a transport that cannot encrypt refuses them. */
-    protected boolean overTls() {
+    protected boolean supportsTls() {
         return true;
     }
 
@@ -101,17 +101,17 @@ public abstract class TransportContract {
 
     @AfterEach
     final void closeAll() throws Exception {
-        for (AutoCloseable closeable : open.reversed()) closeable.close();
+        for (AutoCloseable closeable : resources.reversed()) closeable.close();
     }
 
     @Test
-    void messagesOfAllSizesArriveWhole() throws Exception {
+    void messagesOfAllSizesArriveIntact() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
-        a.transport.put(b.asPeer());
+        a.transport.putPeer(b.asPeer());
         for (int size : new int[] {0, 1, 100, 65_535, 65_536, 1 << 20, 8 << 20}) {
-            byte[] message = random(size);
-            Received received = delivered(a, b, message);
+            byte[] message = randomBytes(size);
+            Received received = sendUntilDelivered(a, b, message);
             assertEquals(1, received.from());
             assertArrayEquals(message, received.body());
         }
@@ -120,31 +120,31 @@ public abstract class TransportContract {
     }
 
     @Test
-    void bothDirectionsWorkAtOnce() throws Exception {
+    void messagesFlowInBothDirections() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
-        a.transport.put(b.asPeer());
-        b.transport.put(a.asPeer());
-        delivered(a, b, new byte[] {1});
-        delivered(b, a, new byte[] {2});
+        a.transport.putPeer(b.asPeer());
+        b.transport.putPeer(a.asPeer());
+        sendUntilDelivered(a, b, new byte[] {1});
+        sendUntilDelivered(b, a, new byte[] {2});
         assertTrue(a.transport.connectedSince(2).isPresent());
         assertTrue(b.transport.connectedSince(1).isPresent());
     }
 
     @Test
-    void nothingArrivesThatWasNotSent() throws Exception {
+    void onlySentMessagesAreDelivered() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
-        a.transport.put(b.asPeer());
-        delivered(a, b, number(-1));
+        a.transport.putPeer(b.asPeer());
+        sendUntilDelivered(a, b, encode(-1));
         Set<Long> seen = new HashSet<>();
         for (long i = 0; i < 20_000; i++) {
-            a.transport.send(2, number(i));
+            a.transport.send(2, encode(i));
             // The end of the stream is repeated: single messages may be lost.
             if (i % 1000 == 0) drain(b, seen);
         }
         while (!seen.contains(20_000L)) {
-            a.transport.send(2, number(20_000));
+            a.transport.send(2, encode(20_000));
             Received next = b.messages.poll(10, TimeUnit.MILLISECONDS);
             if (next != null) seen.add(ByteBuffer.wrap(next.body()).getLong());
             drain(b, seen);
@@ -154,103 +154,103 @@ public abstract class TransportContract {
     }
 
     @Test
-    void sendToNobodyGoesNowhere() {
+    void sendToUnknownPeerIsIgnored() {
         TestPeer a = peer(1);
         a.transport.send(99, new byte[10]);
         assertTrue(a.transport.connectedSince(99).isEmpty());
     }
 
     @Test
-    void messagesBeforeThePeerStartsAreLostAndLaterOnesArrive() throws Exception {
+    void deliveryStartsOncePeerIsListening() throws Exception {
         TestPeer a = peer(1);
         InetSocketAddress free = freeAddress();
-        a.transport.put(new Peer(2, List.of(url(free))));
+        a.transport.putPeer(new Peer(2, List.of(url(free))));
         a.transport.send(2, new byte[] {1});
         assertEquals(2, next(a.unreachable));
         TestPeer b = peer(2);
         FaultyLink link = relay(free, b);
         assertNotNull(link);
-        delivered(a, b, new byte[] {2});
+        sendUntilDelivered(a, b, new byte[] {2});
     }
 
     @Test
-    void brokenConnectionIsMadeAnew() throws Exception {
+    void reconnectsAfterConnectionIsDropped() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
         FaultyLink link = link(b);
-        a.transport.put(b.at(link.address()));
+        a.transport.putPeer(b.asPeerAt(link.address()));
         for (int i = 0; i < 5; i++) {
-            delivered(a, b, number(i));
-            link.cut();
+            sendUntilDelivered(a, b, encode(i));
+            link.dropConnections();
             assertEquals(2, next(a.unreachable));
         }
-        delivered(a, b, number(5));
+        sendUntilDelivered(a, b, encode(5));
     }
 
     @Test
-    void peerThatIsDownForLongComesBack() throws Exception {
+    void reconnectsAfterLongOutage() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
         FaultyLink link = link(b);
-        a.transport.put(b.at(link.address()));
-        delivered(a, b, number(1));
+        a.transport.putPeer(b.asPeerAt(link.address()));
+        sendUntilDelivered(a, b, encode(1));
         link.down();
         for (int i = 0; i < 3; i++) assertEquals(2, next(a.unreachable));
         assertTrue(a.transport.connectedSince(2).isEmpty());
         link.up();
-        delivered(a, b, number(2));
+        sendUntilDelivered(a, b, encode(2));
         assertTrue(a.transport.connectedSince(2).isPresent());
     }
 
     @Test
-    void hangingPeerNeitherBlocksNorHurtsOthersNorFillsTheMemory() throws Exception {
-        TestPeer a = peer(Options.of(1), smallQueue());
-        TestPeer hanging = peer(2);
+    void stalledPeerIsIsolatedAndItsQueueIsBounded() throws Exception {
+        TestPeer a = peer(Options.of(1), smallQueueSettings());
+        TestPeer stalled = peer(2);
         TestPeer healthy = peer(3);
-        FaultyLink link = link(hanging);
-        a.transport.put(hanging.at(link.address()));
-        a.transport.put(healthy.asPeer());
-        delivered(a, hanging, number(1));
-        delivered(a, healthy, number(1));
-        link.hang();
+        FaultyLink link = link(stalled);
+        a.transport.putPeer(stalled.asPeerAt(link.address()));
+        a.transport.putPeer(healthy.asPeer());
+        sendUntilDelivered(a, stalled, encode(1));
+        sendUntilDelivered(a, healthy, encode(1));
+        link.stall();
         // 16 GiB by reference: a queue without a bound would hold a million messages.
         byte[] message = new byte[16 << 10];
         for (int i = 0; i < 1_000_000; i++) a.transport.send(2, message);
         assertEquals(2, next(a.unreachable));
         assertTrue(a.sendFailures.get() > 900_000, "only so many wait: " + a.sendFailures.get());
-        delivered(a, healthy, number(2));
+        sendUntilDelivered(a, healthy, encode(2));
         link.resume();
-        delivered(a, hanging, number(7));
+        sendUntilDelivered(a, stalled, encode(7));
     }
 
     @Test
-    void messagesSentTogetherToAPeerThatHangsArriveWholeOrNotAtAll() throws Exception {
-        sendTogetherIntoAHang(Options.of(1), Options.of(2));
+    void batchedMessagesToStalledPeerAreNeverTruncated() throws Exception {
+        sendBatchesToStalledPeer(Options.of(1), Options.of(2));
     }
 
     @Test
-    void messagesSentTogetherOverTlsArriveWholeOrNotAtAll(@TempDir Path directory)
+    void batchedMessagesToStalledTlsPeerAreNeverTruncated(@TempDir Path directory)
             throws Exception {
-        assumeTrue(overTls());
-        Keys keys = Keys.make(directory, "all");
-        sendTogetherIntoAHang(
+        assumeTrue(supportsTls());
+        TestKeyPair keys = TestKeyPair.generate(directory, "all");
+        sendBatchesToStalledPeer(
                 Options.of(1).with(keys.trusting(true, keys)),
                 Options.of(2).with(keys.trusting(true, keys)));
     }
 
-    private void sendTogetherIntoAHang(Options sender, Options receiver) throws Exception {
-        TestPeer a = peer(sender, smallQueue());
-        TestPeer b = peer(receiver, smallQueue());
+    private void sendBatchesToStalledPeer(Options sender, Options receiver) throws Exception {
+        TestPeer a = peer(sender, smallQueueSettings());
+        TestPeer b = peer(receiver, smallQueueSettings());
         FaultyLink link = link(b);
-        a.transport.put(b.at(link.address()));
-        byte[] message = random(5_001);
-        delivered(a, b, message);
-        link.hang();
+        a.transport.putPeer(b.asPeerAt(link.address()));
+        byte[] message = randomBytes(5_001);
+        sendUntilDelivered(a, b, message);
+        link.stall();
         // More than the buffers of sockets hold, which are full in the middle of a message.
         while (a.sendFailures.get() == 0) a.transport.sendAll(2, List.of(message, message));
         link.resume();
         while (true) {
-            a.transport.sendAll(2, List.of(number(1)));
+            a.transport.sendAll(2, List.of(encode(1)));
             Received next = b.messages.poll(10, TimeUnit.MILLISECONDS);
             if (next == null) continue;
             if (next.body().length == Long.BYTES) break;
@@ -259,161 +259,164 @@ public abstract class TransportContract {
     }
 
     @Test
-    void connectionThatHangsIsGivenUpAndMadeAnew() throws Exception {
-        TestPeer a = peer(1);
-        TestPeer b = peer(2);
-        FaultyLink bad = link(b);
-        a.transport.put(b.at(bad.address()));
-        delivered(a, b, number(1));
-        bad.hang();
-        a.transport.send(2, number(2));
-        assertEquals(2, next(a.unreachable));
-        // What hung is gone with its connections; new ones do well.
-        bad.cut();
-        bad.resume();
-        delivered(a, b, number(3));
-    }
-
-    @Test
-    void damagedBytesAreNeverDelivered() throws Exception {
-        assumeTrue(overTcp() && hasChecksums());
+    void stalledConnectionTimesOutAndReconnects() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
         FaultyLink link = link(b);
-        a.transport.put(b.at(link.address()));
-        byte[] message = random(100_000);
-        delivered(a, b, message);
-        link.damage(true);
+        a.transport.putPeer(b.asPeerAt(link.address()));
+        sendUntilDelivered(a, b, encode(1));
+        link.stall();
+        a.transport.send(2, encode(2));
+        assertEquals(2, next(a.unreachable));
+        // What hung is gone with its connections; new ones do well.
+        link.dropConnections();
+        link.resume();
+        sendUntilDelivered(a, b, encode(3));
+    }
+
+    @Test
+    void corruptedMessagesAreNeverDelivered() throws Exception {
+        assumeTrue(usesTcp() && hasChecksums());
+        TestPeer a = peer(1);
+        TestPeer b = peer(2);
+        FaultyLink link = link(b);
+        a.transport.putPeer(b.asPeerAt(link.address()));
+        byte[] message = randomBytes(100_000);
+        sendUntilDelivered(a, b, message);
+        link.setCorrupting(true);
         do {
             a.transport.send(2, message);
         } while (a.unreachable.poll(20, TimeUnit.MILLISECONDS) == null);
-        link.damage(false);
-        delivered(a, b, message);
+        link.setCorrupting(false);
+        sendUntilDelivered(a, b, message);
         for (Received received : b.messages) assertArrayEquals(message, received.body());
     }
 
     @Test
     @Tag("PE-12")
     @Tag("EX-08")
-    void anotherClusterIsRefusedOnBothSides() throws Exception {
+    void clusterIdMismatchIsRejectedOnBothSides() throws Exception {
         TestPeer a = peer(1);
-        TestPeer stranger = peer(Options.of(2).inCluster(0xc2), impatient());
-        a.transport.put(stranger.asPeer());
-        Refused here = next(a.refusals);
-        Refused there = next(stranger.refusals);
-        assertEquals(Refusal.CLUSTER_ID_MISMATCH, here.reason());
-        assertEquals(Refusal.CLUSTER_ID_MISMATCH, there.reason());
-        assertEquals(2, here.memberId());
-        assertEquals(1, there.memberId());
-        assertTrue(here.explanation().contains("c1"), here.explanation());
-        assertTrue(here.explanation().contains("c2"), here.explanation());
-        a.transport.send(2, number(1));
+        TestPeer otherCluster = peer(Options.of(2).withClusterId(0xc2), shortTimeoutSettings());
+        a.transport.putPeer(otherCluster.asPeer());
+        Rejection localRejection = next(a.rejections);
+        Rejection remoteRejection = next(otherCluster.rejections);
+        assertEquals(RejectionReason.CLUSTER_ID_MISMATCH, localRejection.reason());
+        assertEquals(RejectionReason.CLUSTER_ID_MISMATCH, remoteRejection.reason());
+        assertEquals(2, localRejection.memberId());
+        assertEquals(1, remoteRejection.memberId());
+        assertTrue(localRejection.explanation().contains("c1"), localRejection.explanation());
+        assertTrue(localRejection.explanation().contains("c2"), localRejection.explanation());
+        a.transport.send(2, encode(1));
         assertTrue(a.transport.connectedSince(2).isEmpty());
-        assertTrue(stranger.messages.isEmpty());
+        assertTrue(otherCluster.messages.isEmpty());
     }
 
     @Test
     @Tag("PE-12")
-    void anotherMemberThanTheOneMeantIsRefused() throws Exception {
+    void memberIdMismatchIsRejected() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
-        a.transport.put(new Peer(7, b.asPeer().urls()));
-        assertEquals(Refusal.MEMBER_ID_MISMATCH, next(a.refusals).reason());
-        assertEquals(Refusal.MEMBER_ID_MISMATCH, next(b.refusals).reason());
+        a.transport.putPeer(new Peer(7, b.asPeer().urls()));
+        assertEquals(RejectionReason.MEMBER_ID_MISMATCH, next(a.rejections).reason());
+        assertEquals(RejectionReason.MEMBER_ID_MISMATCH, next(b.rejections).reason());
     }
 
     @Test
     @Tag("PE-12")
-    void anotherMajorVersionIsRefused() throws Exception {
+    void differentMajorVersionIsRejected() throws Exception {
         TestPeer a = peer(1);
-        TestPeer later = peer(Options.of(2).ofVersion("4.0.0"), impatient());
-        a.transport.put(later.asPeer());
-        Refused refused = next(a.refusals);
-        assertEquals(Refusal.INCOMPATIBLE_VERSION, refused.reason());
-        assertTrue(refused.explanation().contains("4.0.0"), refused.explanation());
+        TestPeer newer = peer(Options.of(2).withVersion("4.0.0"), shortTimeoutSettings());
+        a.transport.putPeer(newer.asPeer());
+        Rejection rejection = next(a.rejections);
+        assertEquals(RejectionReason.INCOMPATIBLE_VERSION, rejection.reason());
+        assertTrue(rejection.explanation().contains("4.0.0"), rejection.explanation());
     }
 
     @Test
-    void anotherMinorVersionIsLetIn() throws Exception {
+    void differentMinorVersionIsAccepted() throws Exception {
         TestPeer a = peer(1);
-        TestPeer later = peer(Options.of(2).ofVersion("3.8.0"), impatient());
-        a.transport.put(later.asPeer());
-        delivered(a, later, number(1));
+        TestPeer newer = peer(Options.of(2).withVersion("3.8.0"), shortTimeoutSettings());
+        a.transport.putPeer(newer.asPeer());
+        sendUntilDelivered(a, newer, encode(1));
     }
 
     @Test
     @Tag("PE-13")
-    void removedMemberIsTold() throws Exception {
+    void removedMemberIsNotified() throws Exception {
         TestPeer removed = peer(1);
         TestPeer b = peer(2);
-        removed.transport.put(b.asPeer());
-        delivered(removed, b, number(1));
+        removed.transport.putPeer(b.asPeer());
+        sendUntilDelivered(removed, b, encode(1));
         b.removed.add(1L);
-        b.transport.remove(1);
-        Refused refused = next(removed.refusals);
-        assertEquals(Refusal.REMOVED, refused.reason());
-        assertEquals(2, refused.memberId());
+        b.transport.removePeer(1);
+        Rejection rejection = next(removed.rejections);
+        assertEquals(RejectionReason.REMOVED, rejection.reason());
+        assertEquals(2, rejection.memberId());
     }
 
     @Test
-    void anotherTransportIsRefusedWithAClearMessage() throws Exception {
-        assumeTrue(overTcp());
+    void differentTransportIsRejectedWithExplanation() throws Exception {
+        assumeTrue(usesTcp());
         TestPeer a = peer(1);
-        try (ServerSocket web = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
-            Thread.ofVirtual().start(() -> answerBadRequests(web));
-            a.transport.put(
-                    new Peer(2, List.of(url((InetSocketAddress) web.getLocalSocketAddress()))));
-            Refused refused = next(a.refusals);
-            assertEquals(Refusal.OTHER_TRANSPORT, refused.reason());
-            assertTrue(refused.explanation().contains("--transport"), refused.explanation());
+        try (ServerSocket httpServer = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+            Thread.ofVirtual().start(() -> respondWithBadRequest(httpServer));
+            a.transport.putPeer(
+                    new Peer(
+                            2,
+                            List.of(url((InetSocketAddress) httpServer.getLocalSocketAddress()))));
+            Rejection rejection = next(a.rejections);
+            assertEquals(RejectionReason.OTHER_TRANSPORT, rejection.reason());
+            assertTrue(rejection.explanation().contains("--transport"), rejection.explanation());
         }
     }
 
     @Test
-    void garbageAndSilenceHurtNobody() throws Exception {
-        assumeTrue(overTcp());
+    void garbageAndIdleConnectionsDoNotAffectPeers() throws Exception {
+        assumeTrue(usesTcp());
         TestPeer a = peer(1);
         TestPeer b = peer(2);
         Random random = new Random(7);
-        List<Socket> silent = new ArrayList<>();
+        List<Socket> idleSockets = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
             Socket socket = new Socket(b.address().getAddress(), b.address().getPort());
-            silent.add(socket);
-            open.add(socket);
+            idleSockets.add(socket);
+            resources.add(socket);
             if (i % 2 == 0) {
                 byte[] garbage = new byte[random.nextInt(1000)];
                 random.nextBytes(garbage);
                 write(socket, garbage);
             }
         }
-        a.transport.put(b.asPeer());
-        delivered(a, b, number(1));
-        for (Socket socket : silent) {
-            socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(SECONDS));
-            assertTrue(ends(socket), "a connection that does not introduce itself is cut");
+        a.transport.putPeer(b.asPeer());
+        sendUntilDelivered(a, b, encode(1));
+        for (Socket socket : idleSockets) {
+            socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS));
+            assertTrue(
+                    isClosedByPeer(socket), "a connection that does not introduce itself is cut");
         }
     }
 
     @Test
-    void newUrlsAreUsed() throws Exception {
+    void updatedUrlsAreUsed() throws Exception {
         TestPeer a = peer(1);
         TestPeer old = peer(2);
-        a.transport.put(old.asPeer());
-        delivered(a, old, number(1));
+        a.transport.putPeer(old.asPeer());
+        sendUntilDelivered(a, old, encode(1));
         TestPeer moved = peer(2);
-        a.transport.put(moved.asPeer());
-        delivered(a, moved, number(2));
+        a.transport.putPeer(moved.asPeer());
+        sendUntilDelivered(a, moved, encode(2));
     }
 
     @Test
-    void urlsAreTriedInTurn() throws Exception {
+    void failsOverToNextUrl() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
         List<String> urls = new ArrayList<>();
         urls.add(url(freeAddress()));
         urls.addAll(b.asPeer().urls());
-        a.transport.put(new Peer(2, urls));
-        delivered(a, b, number(1));
+        a.transport.putPeer(new Peer(2, urls));
+        sendUntilDelivered(a, b, encode(1));
     }
 
     @Test
@@ -422,41 +425,44 @@ public abstract class TransportContract {
         TestPeer b = peer(2);
         List<String> urls = new ArrayList<>(INVALID_URLS);
         urls.addAll(b.asPeer().urls());
-        a.transport.put(new Peer(2, urls));
-        delivered(a, b, number(1));
+        a.transport.putPeer(new Peer(2, urls));
+        sendUntilDelivered(a, b, encode(1));
     }
 
     @Test
     void peerWithoutValidUrlIsUnreachableUntilItIsUpdated() throws Exception {
         TestPeer a = peer(1);
-        a.transport.put(new Peer(2, INVALID_URLS));
-        a.transport.put(new Peer(3, List.of()));
+        a.transport.putPeer(new Peer(2, INVALID_URLS));
+        a.transport.putPeer(new Peer(3, List.of()));
         Set<Long> waiting = new HashSet<>(Set.of(2L, 3L));
         for (long id : waiting) {
-            a.transport.send(id, number(0));
-            failed(a.transport.sendSnapshot(id, new byte[0], new Body(out -> out.write(1))), "");
+            a.transport.send(id, encode(0));
+            assertSnapshotFails(
+                    a.transport.sendSnapshot(
+                            id, new byte[0], new TestSnapshotBody(out -> out.write(1))),
+                    "");
             assertTrue(a.transport.connectedSince(id).isEmpty());
         }
         while (!waiting.isEmpty()) waiting.remove(next(a.unreachable));
         TestPeer b = peer(2);
-        a.transport.put(b.asPeer());
-        delivered(a, b, number(1));
+        a.transport.putPeer(b.asPeer());
+        sendUntilDelivered(a, b, encode(1));
     }
 
     @Test
-    void removedPeerGetsNothing() throws Exception {
+    void removedPeerReceivesNoMessages() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
-        a.transport.put(b.asPeer());
-        delivered(a, b, number(1));
-        a.transport.remove(2);
+        a.transport.putPeer(b.asPeer());
+        sendUntilDelivered(a, b, encode(1));
+        a.transport.removePeer(2);
         b.messages.clear();
-        a.transport.send(2, number(2));
+        a.transport.send(2, encode(2));
         assertTrue(a.transport.connectedSince(2).isEmpty());
-        a.transport.put(b.asPeer());
-        delivered(a, b, number(3));
+        a.transport.putPeer(b.asPeer());
+        sendUntilDelivered(a, b, encode(3));
         for (Received received : b.messages) {
-            assertFalse(Arrays.equals(number(2), received.body()));
+            assertFalse(Arrays.equals(encode(2), received.body()));
         }
     }
 
@@ -465,34 +471,34 @@ public abstract class TransportContract {
     void roundTripsAreMeasured() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
-        a.transport.put(b.asPeer());
-        while (a.roundTrips.get() < 2) delivered(a, b, number(1));
+        a.transport.putPeer(b.asPeer());
+        while (a.roundTrips.get() < 2) sendUntilDelivered(a, b, encode(1));
     }
 
     @Test
-    void snapshotArrivesWholeWhileMessagesFlow() throws Exception {
+    void snapshotTransferDoesNotBlockMessages() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
-        a.transport.put(b.asPeer());
-        delivered(a, b, number(1));
-        CountDownLatch half = new CountDownLatch(1);
+        a.transport.putPeer(b.asPeer());
+        sendUntilDelivered(a, b, encode(1));
+        CountDownLatch firstPartWritten = new CountDownLatch(1);
         CountDownLatch messageSeen = new CountDownLatch(1);
-        byte[] part = random(8 << 20);
-        Body body =
-                new Body(out -> {
+        byte[] part = randomBytes(8 << 20);
+        TestSnapshotBody body =
+                new TestSnapshotBody(out -> {
                     out.write(part);
-                    half.countDown();
+                    firstPartWritten.countDown();
                     await(messageSeen);
-                    for (byte b1 : Arrays.copyOf(part, 1000)) out.write(b1);
+                    for (byte value : Arrays.copyOf(part, 1000)) out.write(value);
                 });
-        CompletableFuture<Void> sent = a.transport.sendSnapshot(2, number(42), body);
-        await(half);
-        delivered(a, b, number(2));
+        CompletableFuture<Void> sent = a.transport.sendSnapshot(2, encode(42), body);
+        await(firstPartWritten);
+        sendUntilDelivered(a, b, encode(2));
         messageSeen.countDown();
-        sent.get(SECONDS, TimeUnit.SECONDS);
+        sent.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         Received snapshot = next(b.snapshots);
         assertEquals(1, snapshot.from());
-        assertArrayEquals(number(42), snapshot.header());
+        assertArrayEquals(encode(42), snapshot.header());
         assertEquals(part.length + 1000, snapshot.body().length);
         assertArrayEquals(part, Arrays.copyOf(snapshot.body(), part.length));
         assertTrue(body.closed.get(), "the body is released");
@@ -502,160 +508,163 @@ public abstract class TransportContract {
     void emptySnapshotArrives() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
-        a.transport.put(b.asPeer());
+        a.transport.putPeer(b.asPeer());
         a.transport
-                .sendSnapshot(2, new byte[0], new Body(out -> {}))
-                .get(SECONDS, TimeUnit.SECONDS);
+                .sendSnapshot(2, new byte[0], new TestSnapshotBody(out -> {}))
+                .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertEquals(0, next(b.snapshots).body().length);
     }
 
     @Test
-    void snapshotThatFailsAtTheSenderIsNotTaken() throws Exception {
+    void snapshotIsDiscardedWhenSenderFails() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
-        a.transport.put(b.asPeer());
-        Body body =
-                new Body(out -> {
+        a.transport.putPeer(b.asPeer());
+        TestSnapshotBody body =
+                new TestSnapshotBody(out -> {
                     out.write(new byte[3 << 20]);
                     throw new IOException("the disk is broken");
                 });
-        failed(a.transport.sendSnapshot(2, new byte[0], body), "the disk is broken");
+        assertSnapshotFails(a.transport.sendSnapshot(2, new byte[0], body), "the disk is broken");
         next(b.failedSnapshots);
         assertTrue(b.snapshots.isEmpty());
         assertTrue(body.closed.get());
     }
 
     @Test
-    void snapshotThatTheReceiverRefusesFails() throws Exception {
+    void snapshotFailsWhenReceiverRejectsIt() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
-        b.takeSnapshotsBy(in -> {
+        b.setSnapshotReader(in -> {
             throw new IOException("no space left");
         });
-        a.transport.put(b.asPeer());
-        Body body = new Body(out -> out.write(new byte[64 << 20]));
-        failed(a.transport.sendSnapshot(2, new byte[0], body), "no space left");
+        a.transport.putPeer(b.asPeer());
+        TestSnapshotBody body = new TestSnapshotBody(out -> out.write(new byte[64 << 20]));
+        assertSnapshotFails(a.transport.sendSnapshot(2, new byte[0], body), "no space left");
         assertTrue(body.closed.get());
     }
 
     @Test
-    void snapshotToAPeerThatVanishesFails() throws Exception {
+    void snapshotFailsWhenPeerDisconnects() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
         FaultyLink link = link(b);
-        a.transport.put(b.at(link.address()));
-        Body body =
-                new Body(out -> {
+        a.transport.putPeer(b.asPeerAt(link.address()));
+        TestSnapshotBody body =
+                new TestSnapshotBody(out -> {
                     out.write(new byte[1 << 20]);
                     link.down();
                     while (true) out.write(new byte[1 << 20]);
                 });
-        failed(a.transport.sendSnapshot(2, new byte[0], body), "");
+        assertSnapshotFails(a.transport.sendSnapshot(2, new byte[0], body), "");
         assertTrue(body.closed.get());
         assertTrue(b.snapshots.isEmpty(), "a snapshot that was cut off is not one");
     }
 
     @Test
-    void snapshotToAPeerThatHangsFails() throws Exception {
+    void snapshotFailsWhenPeerStalls() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
         FaultyLink link = link(b);
-        a.transport.put(b.at(link.address()));
-        Body body =
-                new Body(out -> {
+        a.transport.putPeer(b.asPeerAt(link.address()));
+        TestSnapshotBody body =
+                new TestSnapshotBody(out -> {
                     out.write(new byte[1 << 20]);
-                    link.hang();
+                    link.stall();
                     while (true) out.write(new byte[1 << 20]);
                 });
-        failed(a.transport.sendSnapshot(2, new byte[0], body), "");
+        assertSnapshotFails(a.transport.sendSnapshot(2, new byte[0], body), "");
         assertTrue(body.closed.get());
     }
 
     @Test
-    void snapshotThatTakesLongToInstallIsWaitedFor() throws Exception {
+    void senderWaitsForSlowSnapshotInstallation() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
-        CountDownLatch go = new CountDownLatch(1);
-        b.takeSnapshotsBy(in -> {
+        CountDownLatch installed = new CountDownLatch(1);
+        b.setSnapshotReader(in -> {
             byte[] all = in.readAllBytes();
-            await(go);
+            await(installed);
             return all;
         });
-        a.transport.put(b.asPeer());
+        a.transport.putPeer(b.asPeer());
         CompletableFuture<Void> sent =
-                a.transport.sendSnapshot(2, new byte[0], new Body(out -> out.write(1)));
+                a.transport.sendSnapshot(2, new byte[0], new TestSnapshotBody(out -> out.write(1)));
         // Longer than an impatient transport waits for a silent peer.
         assertThrows(
                 java.util.concurrent.TimeoutException.class, () -> sent.get(4, TimeUnit.SECONDS));
-        go.countDown();
-        sent.get(SECONDS, TimeUnit.SECONDS);
+        installed.countDown();
+        sent.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     @Test
-    void snapshotToNobodyFails() throws Exception {
+    void snapshotToUnknownPeerFails() throws Exception {
         TestPeer a = peer(1);
-        Body body = new Body(out -> out.write(1));
-        failed(a.transport.sendSnapshot(0x99, new byte[0], body), "99");
+        TestSnapshotBody body = new TestSnapshotBody(out -> out.write(1));
+        assertSnapshotFails(a.transport.sendSnapshot(0x99, new byte[0], body), "99");
         assertTrue(body.closed.get());
     }
 
     @Test
     @Tag("TL-04")
-    void membersTalkOverTls(@TempDir Path directory) throws Exception {
-        assumeTrue(overTls());
-        Keys keys = Keys.make(directory, "all");
-        TestPeer a = peer(Options.of(1).with(keys.trusting(true, keys)), impatient());
-        TestPeer b = peer(Options.of(2).with(keys.trusting(true, keys)), impatient());
-        a.transport.put(b.asPeer());
-        b.transport.put(a.asPeer());
-        byte[] large = random(4 << 20);
-        assertArrayEquals(large, delivered(a, b, large).body());
-        delivered(b, a, number(2));
+    void messagesAndSnapshotsAreDeliveredOverTls(@TempDir Path directory) throws Exception {
+        assumeTrue(supportsTls());
+        TestKeyPair keys = TestKeyPair.generate(directory, "all");
+        TestPeer a = peer(Options.of(1).with(keys.trusting(true, keys)), shortTimeoutSettings());
+        TestPeer b = peer(Options.of(2).with(keys.trusting(true, keys)), shortTimeoutSettings());
+        a.transport.putPeer(b.asPeer());
+        b.transport.putPeer(a.asPeer());
+        byte[] large = randomBytes(4 << 20);
+        assertArrayEquals(large, sendUntilDelivered(a, b, large).body());
+        sendUntilDelivered(b, a, encode(2));
         a.transport
-                .sendSnapshot(2, number(3), new Body(out -> out.write(large)))
-                .get(SECONDS, TimeUnit.SECONDS);
+                .sendSnapshot(2, encode(3), new TestSnapshotBody(out -> out.write(large)))
+                .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertArrayEquals(large, next(b.snapshots).body());
     }
 
     @Test
     @Tag("TL-04")
-    void keysThatAreNotTrustedAreRefused(@TempDir Path directory) throws Exception {
-        assumeTrue(overTls());
-        Keys good = Keys.make(directory, "good");
-        Keys other = Keys.make(directory, "other");
-        TestPeer a = peer(Options.of(1).with(other.trusting(true, good)), impatient());
-        TestPeer b = peer(Options.of(2).with(good.trusting(true, good)), impatient());
-        a.transport.put(b.asPeer());
+    void untrustedCertificateIsRejected(@TempDir Path directory) throws Exception {
+        assumeTrue(supportsTls());
+        TestKeyPair trusted = TestKeyPair.generate(directory, "good");
+        TestKeyPair other = TestKeyPair.generate(directory, "other");
+        TestPeer a =
+                peer(Options.of(1).with(other.trusting(true, trusted)), shortTimeoutSettings());
+        TestPeer b =
+                peer(Options.of(2).with(trusted.trusting(true, trusted)), shortTimeoutSettings());
+        a.transport.putPeer(b.asPeer());
         for (int i = 0; i < 2; i++) assertEquals(2, next(a.unreachable));
-        a.transport.send(2, number(1));
+        a.transport.send(2, encode(1));
         assertTrue(b.messages.isEmpty());
         assertTrue(a.transport.connectedSince(2).isEmpty());
     }
 
     @Test
-    void plainMemberDoesNotReachASecureOne(@TempDir Path directory) throws Exception {
-        assumeTrue(overTls());
-        Keys keys = Keys.make(directory, "all");
+    void plaintextMemberCannotConnectToTlsMember(@TempDir Path directory) throws Exception {
+        assumeTrue(supportsTls());
+        TestKeyPair keys = TestKeyPair.generate(directory, "all");
         TestPeer a = peer(1);
-        TestPeer b = peer(Options.of(2).with(keys.trusting(false, keys)), impatient());
-        a.transport.put(new Peer(2, List.of(url(b.address()))));
+        TestPeer b = peer(Options.of(2).with(keys.trusting(false, keys)), shortTimeoutSettings());
+        a.transport.putPeer(new Peer(2, List.of(url(b.address()))));
         for (int i = 0; i < 2; i++) assertEquals(2, next(a.unreachable));
         assertTrue(b.messages.isEmpty());
     }
 
     @Test
-    void withoutTlsSecureAddressesAreRefused(@TempDir Path directory) throws Exception {
-        assumeFalse(overTls());
-        Keys keys = Keys.make(directory, "all");
+    void transportWithoutTlsSupportRejectsTlsConfiguration(@TempDir Path directory)
+            throws Exception {
+        assumeFalse(supportsTls());
+        TestKeyPair keys = TestKeyPair.generate(directory, "all");
         Options secure = Options.of(1).with(keys.trusting(true, keys));
-        TransportException refused =
-                assertThrows(TransportException.class, () -> peer(secure, impatient()));
-        assertTrue(refused.getMessage().contains("TLS"), refused.getMessage());
+        TransportException rejection =
+                assertThrows(TransportException.class, () -> peer(secure, shortTimeoutSettings()));
+        assertTrue(rejection.getMessage().contains("TLS"), rejection.getMessage());
     }
 
     @Test
-    void httpOnThePeerAddressIsAnswered() throws Exception {
-        assumeTrue(overTcp());
+    void httpRequestOnPeerAddressReachesFallback() throws Exception {
+        assumeTrue(usesTcp());
         TestPeer a =
                 peer(
                         Options.of(1)
@@ -667,52 +676,59 @@ public abstract class TransportContract {
                                                     .getBytes(StandardCharsets.US_ASCII));
                                     out.flush();
                                 }),
-                        impatient());
+                        shortTimeoutSettings());
         try (Socket socket = new Socket(a.address().getAddress(), a.address().getPort())) {
             write(socket, "GET /version HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-            byte[] answer = socket.getInputStream().readNBytes(13);
+            byte[] response = socket.getInputStream().readNBytes(13);
             assertTrue(
-                    new String(answer, StandardCharsets.US_ASCII).startsWith("seen /version"),
-                    new String(answer, StandardCharsets.US_ASCII));
+                    new String(response, StandardCharsets.US_ASCII).startsWith("seen /version"),
+                    new String(response, StandardCharsets.US_ASCII));
         }
     }
 
     @Test
-    void addressInUseIsNamed() {
+    void bindErrorIncludesAddress() {
         TestPeer a = peer(1);
-        TransportException refused =
+        TransportException rejection =
                 assertThrows(
                         TransportException.class,
-                        () -> provider().open(new FixedAddress(a.address(), false), new Deaf()));
+                        () ->
+                                provider()
+                                        .open(
+                                                new FixedAddressEnv(a.address(), false),
+                                                new UnusedTransportHandler()));
         assertTrue(
-                refused.getMessage().contains(String.valueOf(a.address().getPort())),
-                refused.getMessage());
+                rejection.getMessage().contains(String.valueOf(a.address().getPort())),
+                rejection.getMessage());
     }
 
     @Test
-    void aPortIsSharedWhereBothAskForIt() {
+    void reusePortAllowsTwoTransportsOnOnePort() {
         InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        try (Transport one = provider().open(new FixedAddress(any, true), new Deaf())) {
-            InetSocketAddress taken = one.addresses().getFirst();
-            try (Transport two = provider().open(new FixedAddress(taken, true), new Deaf())) {
-                assertEquals(taken, two.addresses().getFirst());
+        try (Transport first =
+                provider().open(new FixedAddressEnv(any, true), new UnusedTransportHandler())) {
+            InetSocketAddress bound = first.addresses().getFirst();
+            try (Transport second =
+                    provider()
+                            .open(new FixedAddressEnv(bound, true), new UnusedTransportHandler())) {
+                assertEquals(bound, second.addresses().getFirst());
             }
         }
     }
 
     @Test
-    void closeFreesTheAddressAndSilencesTheHandler() throws Exception {
+    void closeUnbindsAddressAndStopsCallbacks() throws Exception {
         TestPeer a = peer(1);
         TestPeer b = peer(2);
-        a.transport.put(b.asPeer());
-        b.transport.put(a.asPeer());
-        delivered(a, b, number(1));
+        a.transport.putPeer(b.asPeer());
+        b.transport.putPeer(a.asPeer());
+        sendUntilDelivered(a, b, encode(1));
         InetSocketAddress address = b.address();
         b.close();
         b.close();
         b.messages.clear();
         b.unreachable.clear();
-        b.transport.send(1, number(2));
+        b.transport.send(1, encode(2));
         try (ServerSocket socket = new ServerSocket()) {
             socket.setReuseAddress(true);
             socket.bind(address);
@@ -726,74 +742,81 @@ public abstract class TransportContract {
                                 ExecutionException.class,
                                 () ->
                                         b.transport
-                                                .sendSnapshot(1, new byte[0], new Body(out -> {}))
-                                                .get(SECONDS, TimeUnit.SECONDS))
+                                                .sendSnapshot(
+                                                        1,
+                                                        new byte[0],
+                                                        new TestSnapshotBody(out -> {}))
+                                                .get(TIMEOUT_SECONDS, TimeUnit.SECONDS))
                         .getCause());
     }
 
     private TestPeer peer(long id) {
-        return peer(Options.of(id), impatient());
+        return peer(Options.of(id), shortTimeoutSettings());
     }
 
     private TestPeer peer(Options options, Map<String, String> settings) {
         TestPeer peer = TestPeer.open(options, provider(), settings);
-        open.add(peer);
+        resources.add(peer);
         return peer;
     }
 
     private FaultyLink link(TestPeer to) {
-        assumeTrue(overTcp());
+        assumeTrue(usesTcp());
         FaultyLink link = FaultyLink.to(to.address());
-        open.add(link);
+        resources.add(link);
         return link;
     }
 
     /** Makes a peer answer at an address that was free before. */
-    private FaultyLink relay(InetSocketAddress at, TestPeer to) throws IOException {
-        assumeTrue(overTcp());
-        FaultyLink link = FaultyLink.between(at, to.address());
-        open.add(link);
+    private FaultyLink relay(InetSocketAddress address, TestPeer to) throws IOException {
+        assumeTrue(usesTcp());
+        FaultyLink link = FaultyLink.between(address, to.address());
+        resources.add(link);
         return link;
     }
 
     /** Sends until it arrives: a transport may lose messages, but not all. */
-    private static Received delivered(TestPeer from, TestPeer to, byte[] message)
+    private static Received sendUntilDelivered(TestPeer from, TestPeer to, byte[] message)
             throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (System.nanoTime() - deadline < 0) {
             from.transport.send(to.id, message);
-            long patience = message.length > 1 << 20 ? 2000 : 200;
-            for (Received received = to.messages.poll(patience, TimeUnit.MILLISECONDS);
+            long pollMillis = message.length > 1 << 20 ? 2000 : 200;
+            for (Received received = to.messages.poll(pollMillis, TimeUnit.MILLISECONDS);
                     received != null;
                     received = to.messages.poll()) {
                 if (Arrays.equals(message, received.body())) return received;
             }
         }
-        throw new AssertionError("the message did not arrive; refusals: " + from.refusals);
+        throw new AssertionError("the message did not arrive; refusals: " + from.rejections);
     }
 
     private static void drain(TestPeer peer, Set<Long> seen) {
-        for (Received r = peer.messages.poll(); r != null; r = peer.messages.poll()) {
-            seen.add(ByteBuffer.wrap(r.body()).getLong());
+        for (Received received = peer.messages.poll();
+                received != null;
+                received = peer.messages.poll()) {
+            seen.add(ByteBuffer.wrap(received.body()).getLong());
         }
     }
 
     private static <T> T next(BlockingQueue<T> queue) throws InterruptedException {
-        T next = queue.poll(SECONDS, TimeUnit.SECONDS);
+        T next = queue.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertNotNull(next, "nothing came");
         return next;
     }
 
-    private static void failed(CompletableFuture<Void> sent, String text) {
+    private static void assertSnapshotFails(CompletableFuture<Void> sent, String text) {
         ExecutionException thrown =
-                assertThrows(ExecutionException.class, () -> sent.get(SECONDS, TimeUnit.SECONDS));
+                assertThrows(
+                        ExecutionException.class,
+                        () -> sent.get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
         assertInstanceOf(TransportException.class, thrown.getCause());
         assertTrue(thrown.getCause().getMessage().contains(text), thrown.getCause().getMessage());
     }
 
     private static void await(CountDownLatch latch) {
         try {
-            assertTrue(latch.await(SECONDS, TimeUnit.SECONDS));
+            assertTrue(latch.await(TIMEOUT_SECONDS, TimeUnit.SECONDS));
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }
@@ -805,7 +828,7 @@ public abstract class TransportContract {
         out.flush();
     }
 
-    private static boolean ends(Socket socket) {
+    private static boolean isClosedByPeer(Socket socket) {
         try (InputStream in = socket.getInputStream()) {
             while (in.read() >= 0) continue;
             return true;
@@ -816,9 +839,9 @@ public abstract class TransportContract {
         }
     }
 
-    private static void answerBadRequests(ServerSocket web) {
-        while (!web.isClosed()) {
-            try (Socket socket = web.accept()) {
+    private static void respondWithBadRequest(ServerSocket httpServer) {
+        while (!httpServer.isClosed()) {
+            try (Socket socket = httpServer.accept()) {
                 socket.getInputStream().read();
                 write(
                         socket,
@@ -840,22 +863,22 @@ public abstract class TransportContract {
         return "http://localhost:" + address.getPort();
     }
 
-    private static byte[] random(int size) {
+    private static byte[] randomBytes(int size) {
         byte[] bytes = new byte[size];
         new Random(size).nextBytes(bytes);
         return bytes;
     }
 
-    private static byte[] number(long number) {
+    private static byte[] encode(long number) {
         return ByteBuffer.allocate(Long.BYTES).putLong(number).array();
     }
 
     /** A snapshot made by a lambda. */
-    private static final class Body implements SnapshotBody {
-        private final Writer writer;
+    private static final class TestSnapshotBody implements SnapshotBody {
+        private final BodyWriter writer;
         private final AtomicBoolean closed = new AtomicBoolean();
 
-        Body(Writer writer) {
+        TestSnapshotBody(BodyWriter writer) {
             this.writer = writer;
         }
 
@@ -870,7 +893,7 @@ public abstract class TransportContract {
         }
     }
 
-    private interface Writer {
+    private interface BodyWriter {
         void writeTo(OutputStream out) throws IOException;
     }
 }

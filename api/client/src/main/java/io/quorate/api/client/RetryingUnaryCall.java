@@ -1,0 +1,236 @@
+package io.quorate.api.client;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Deadline;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.quorate.api.http.grpc.client.GrpcClientConnection;
+import io.quorate.api.http.grpc.client.NotProcessedException;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A call with one request and one answer, and its attempts:
+ *
+ * <pre>
+ *   connect -> (authenticate) -> call -> answered
+ *      ^                           |
+ *      +------- back off ----------+  unavailable, and safe to repeat
+ * </pre>
+ *
+ * The rules are those of etcd's client: a repeatable call is made again when a member is
+ * unavailable, any call when it has surely not been processed, and once more when the token was
+ * refused.
+ */
+final class RetryingUnaryCall<Q, S> {
+    /** The end of an attempt: the answer, or a status that is not OK. */
+    interface AttemptListener<S> {
+        void onComplete(Optional<S> response, Status status, Metadata trailers);
+    }
+
+    private static final String INVALID_AUTH_TOKEN = "etcdserver: invalid auth token";
+    private static final String AUTH_REVISION_OLD = "etcdserver: revision of auth store is old";
+
+    /** Auth was off when the call was made, so that it came without a token. */
+    private static final String USER_NAME_EMPTY = "etcdserver: user name is empty";
+
+    private static final Status CLOSED = Status.CANCELLED.withDescription("the client was closed");
+
+    private final Client client;
+    private final MethodDescriptor<Q, S> method;
+    private final Q request;
+    private final RetryPolicy retryPolicy;
+    private final Metadata extraMetadata;
+    private final Deadline deadline;
+    private final CompletableFuture<S> result = new CompletableFuture<>();
+    private int failures;
+    private boolean tokenRenewed;
+
+    /**
+     * @param extraMetadata metadata, beside the client's own
+     * @param deadline of all attempts together; null for none
+     */
+    RetryingUnaryCall(
+            Client client,
+            MethodDescriptor<Q, S> method,
+            Q request,
+            RetryPolicy retryPolicy,
+            Metadata extraMetadata,
+            Deadline deadline) {
+        this.client = client;
+        this.method = method;
+        this.request = request;
+        this.retryPolicy = retryPolicy;
+        this.extraMetadata = extraMetadata;
+        this.deadline = deadline;
+    }
+
+    CompletableFuture<S> result() {
+        return result;
+    }
+
+    void attempt() {
+        CompletableFuture<GrpcClientConnection> connecting;
+        try {
+            connecting = client.connectAsync(deadline);
+        } catch (RejectedExecutionException e) {
+            fail(CLOSED, new Metadata());
+            return;
+        }
+        connecting.whenComplete((connection, failure) -> {
+            if (failure == null) {
+                authenticateAndSend(connection);
+            } else {
+                onConnectFailure(Status.fromThrowable(failure));
+            }
+        });
+    }
+
+    private void onConnectFailure(Status status) {
+        if (status.getCode() == Status.Code.UNAVAILABLE) {
+            retryOrFail(status, new Metadata());
+        } else {
+            fail(status, new Metadata());
+        }
+    }
+
+    private void authenticateAndSend(GrpcClientConnection connection) {
+        client.metadataAsync(connection)
+                .whenComplete((metadata, failure) -> {
+                    if (failure == null) {
+                        send(connection, metadata);
+                    } else {
+                        onConnectFailure(Status.fromThrowable(failure));
+                    }
+                });
+    }
+
+    private void send(GrpcClientConnection connection, Metadata metadata) {
+        if (result.isDone()) {
+            return;
+        }
+        CallOptions options =
+                CallOptions.DEFAULT.withExecutor(Runnable::run).withDeadline(deadline);
+        ClientCall<Q, S> call = connection.newCall(method, options);
+        metadata.merge(extraMetadata);
+        start(
+                call,
+                metadata,
+                request,
+                (response, status, trailers) -> {
+                    if (response.isPresent()) {
+                        result.complete(response.get());
+                    } else {
+                        onAttemptFailure(connection, status, trailers);
+                    }
+                });
+        result.whenComplete((response, failure) -> {
+            if (result.isCancelled()) {
+                call.cancel("cancelled by the caller", null);
+            }
+        });
+    }
+
+    private void onAttemptFailure(
+            GrpcClientConnection connection, Status status, Metadata trailers) {
+        boolean unavailable = status.getCode() == Status.Code.UNAVAILABLE;
+        if (unavailable) {
+            client.connections().markUnavailable(connection);
+        }
+        if (unavailable
+                && (retryPolicy == RetryPolicy.IDEMPOTENT
+                        || NotProcessedException.isCauseOf(status))) {
+            retryOrFail(status, trailers);
+        } else if (isTokenRejected(status) && !tokenRenewed) {
+            tokenRenewed = true;
+            client.invalidateToken();
+            attempt();
+        } else {
+            fail(status, trailers);
+        }
+    }
+
+    private boolean isTokenRejected(Status status) {
+        String description = String.valueOf(status.getDescription());
+        return client.config().credentials().isPresent()
+                && (description.equals(INVALID_AUTH_TOKEN)
+                        || description.equals(AUTH_REVISION_OLD)
+                        || description.equals(USER_NAME_EMPTY));
+    }
+
+    /** At once while there are other endpoints to try, then with back-off. */
+    private void retryOrFail(Status status, Metadata trailers) {
+        failures++;
+        if (failures > client.config().retries() || result.isDone()) {
+            fail(status, trailers);
+            return;
+        }
+        long delayNanos = 0;
+        if (failures % client.connections().size() == 0) {
+            long meanNanos = client.config().retryBackoff().toNanos();
+            delayNanos =
+                    (long) (meanNanos * (0.9 + 0.2 * ThreadLocalRandom.current().nextDouble()));
+        }
+        if (deadline != null && deadline.timeRemaining(TimeUnit.NANOSECONDS) <= delayNanos) {
+            Status deadlineExceeded =
+                    Status.DEADLINE_EXCEEDED
+                            .withDescription("context deadline exceeded")
+                            .withCause(status.asRuntimeException());
+            delayNanos = Math.max(0, deadline.timeRemaining(TimeUnit.NANOSECONDS));
+            schedule(() -> fail(deadlineExceeded, trailers), delayNanos);
+            return;
+        }
+        schedule(this::attempt, delayNanos);
+    }
+
+    private void schedule(Runnable task, long nanos) {
+        try {
+            client.timer()
+                    .schedule(() -> client.executor().execute(task), nanos, TimeUnit.NANOSECONDS);
+        } catch (RejectedExecutionException e) {
+            fail(CLOSED, new Metadata());
+        }
+    }
+
+    private void fail(Status status, Metadata trailers) {
+        result.completeExceptionally(status.asRuntimeException(trailers));
+    }
+
+    /** Starts a call with one request and one answer. */
+    static <Q, S> void start(
+            ClientCall<Q, S> call, Metadata metadata, Q request, AttemptListener<S> listener) {
+        call.start(
+                new ClientCall.Listener<S>() {
+                    private Optional<S> response = Optional.empty();
+
+                    @Override
+                    public void onMessage(S message) {
+                        response = Optional.of(message);
+                    }
+
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        if (!status.isOk()) {
+                            listener.onComplete(Optional.empty(), status, trailers);
+                        } else if (response.isEmpty()) {
+                            listener.onComplete(
+                                    Optional.empty(),
+                                    Status.INTERNAL.withDescription("the server sent no answer"),
+                                    trailers);
+                        } else {
+                            listener.onComplete(response, status, trailers);
+                        }
+                    }
+                },
+                metadata);
+        call.request(2);
+        call.sendMessage(request);
+        call.halfClose();
+    }
+}

@@ -1,0 +1,95 @@
+package io.quorate.api.client.connection;
+
+import io.quorate.api.client.connection.ConnectionException.Reason;
+
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.security.cert.CertificateException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Derives the {@link Reason} of a failed connection from the step that failed and from its
+ * exception. The JDK reports TLS alerts only in exception messages.
+ */
+final class ConnectionFailures {
+    private static final Pattern WRONG_HOST =
+            Pattern.compile("is valid for |not valid for any names|any IP SANs|legacy Common Name");
+    private static final Pattern CERTIFICATE_ALERT =
+            Pattern.compile("Received fatal alert: (\\w*certificate|unknown_ca)");
+    private static final Pattern NOT_TLS =
+            Pattern.compile("(?i)unrecognized (SSL message|record version)|plaintext connection");
+    private static final Pattern CLOSED =
+            Pattern.compile("(?i)terminated the handshake|connection reset|broken pipe");
+
+    private ConnectionFailures() {}
+
+    /** Explains a failure to open the socket. */
+    static ConnectionException fromDial(ClientEndpoint endpoint, Exception e) {
+        Reason reason =
+                e instanceof UnknownHostException ? Reason.UNKNOWN_HOST : Reason.UNREACHABLE;
+        return new ConnectionException(endpoint, reason, message(e), e);
+    }
+
+    /**
+     * Explains a failure of the TLS handshake.
+     *
+     * @param negotiated whether the server had already selected an application protocol. If it
+     *     closes the connection after that, it has rejected the client's part of the handshake
+     */
+    static ConnectionException fromHandshake(
+            ClientEndpoint endpoint,
+            Optional<ClientTlsConfig> tls,
+            boolean negotiated,
+            IOException e) {
+        for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+            if (cause instanceof CertificateException) {
+                String message = message(cause);
+                return new ConnectionException(
+                        endpoint, classifyServerCertificateError(message), message, e);
+            }
+        }
+        String message = message(e);
+        Reason reason = Reason.HANDSHAKE_FAILED;
+        if (e instanceof SocketTimeoutException) reason = Reason.UNREACHABLE;
+        else if (CERTIFICATE_ALERT.matcher(message).find()) {
+            reason = classifyClientCertificateError(tls);
+        } else if (NOT_TLS.matcher(message).find()) reason = Reason.SERVER_WITHOUT_TLS;
+        else if (CLOSED.matcher(message).find()) {
+            reason = negotiated ? classifyClientCertificateError(tls) : Reason.SERVER_WITHOUT_TLS;
+        }
+        return new ConnectionException(endpoint, reason, "TLS handshake: " + message, e);
+    }
+
+    /**
+     * Explains a connection that ended before the server's HTTP/2 SETTINGS. With TLS 1.3 that is
+     * when a server rejects the client's certificate, and a reset may overtake its alert.
+     */
+    static ConnectionException fromPreface(
+            ClientEndpoint endpoint, Optional<ClientTlsConfig> tls, String message) {
+        Reason reason =
+                endpoint.tls() ? classifyClientCertificateError(tls) : Reason.CLIENT_WITHOUT_TLS;
+        return new ConnectionException(endpoint, reason, message, null);
+    }
+
+    private static Reason classifyServerCertificateError(String message) {
+        // This one comes first: its hint may quote any of the other messages.
+        if (message.contains("signed by unknown authority")) return Reason.UNKNOWN_AUTHORITY;
+        if (message.contains("has expired or is not yet valid")) return Reason.CERTIFICATE_EXPIRED;
+        return WRONG_HOST.matcher(message).find()
+                ? Reason.HOST_NAME_MISMATCH
+                : Reason.INVALID_SERVER_CERTIFICATE;
+    }
+
+    private static Reason classifyClientCertificateError(Optional<ClientTlsConfig> tls) {
+        return tls.flatMap(ClientTlsConfig::certificate).isPresent()
+                ? Reason.CLIENT_CERTIFICATE_REJECTED
+                : Reason.CLIENT_CERTIFICATE_MISSING;
+    }
+
+    private static String message(Throwable e) {
+        return Objects.requireNonNullElse(e.getMessage(), e.getClass().getSimpleName());
+    }
+}

@@ -1,0 +1,183 @@
+package io.quorate.api.client.connection;
+
+import io.grpc.Deadline;
+import io.grpc.Status;
+import io.quorate.api.common.HostLookup;
+import io.quorate.api.http.grpc.client.GrpcClientConnection;
+import io.quorate.api.http.grpc.client.GrpcClientSettings;
+import io.quorate.api.http.http2.ByteSink;
+import io.quorate.api.tls.ChannelSocket;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.StandardSocketOptions;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * A socket, with or without TLS, under a {@link GrpcClientConnection}: one thread reads, any thread
+ * that has something to say writes.
+ */
+final class SocketConnection implements ByteSink {
+    private static final int READ_BUFFER_BYTES = 32 << 10;
+
+    private final Socket rawSocket;
+    private final InputStream in;
+    private final OutputStream out;
+
+    private SocketConnection(Socket rawSocket, Socket stream) throws IOException {
+        this.rawSocket = rawSocket;
+        this.in = stream.getInputStream();
+        this.out = stream.getOutputStream();
+    }
+
+    /**
+     * Connects, by the calling thread, and waits until the server has spoken HTTP/2. A process that
+     * hangs, or is about to end, still accepts connections; a write sent there would be lost, and
+     * nobody could tell that it surely was.
+     *
+     * @param timeout for each of connecting, TLS and the server's first word
+     * @param readerThreadFactory makes the thread that reads
+     * @throws IOException when no address of the host takes the connection in time, TLS fails, or
+     *     what is there speaks no HTTP/2
+     */
+    static GrpcClientConnection open(
+            ClientEndpoint endpoint,
+            Optional<ClientTlsConfig> tls,
+            Duration timeout,
+            GrpcClientSettings settings,
+            Executor executor,
+            ScheduledExecutorService timer,
+            ThreadFactory readerThreadFactory)
+            throws IOException {
+        int timeoutMillis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
+        Socket rawSocket =
+                endpoint.parseUnixSocket().isPresent()
+                        ? ChannelSocket.connect(endpoint.parseUnixSocket().get(), timeoutMillis)
+                        : connect(endpoint, timeout);
+        SocketConnection socket;
+        try {
+            rawSocket.setSoTimeout(timeoutMillis);
+            socket =
+                    new SocketConnection(
+                            rawSocket,
+                            endpoint.tls() ? TlsSockets.wrap(rawSocket, endpoint, tls) : rawSocket);
+            rawSocket.setSoTimeout(0);
+        } catch (IOException | RuntimeException e) {
+            rawSocket.close();
+            throw e;
+        }
+        CompletableFuture<Void> established = new CompletableFuture<>();
+        GrpcClientConnection connection =
+                new GrpcClientConnection(
+                        socket,
+                        settings,
+                        endpoint.authority(),
+                        endpoint.tls(),
+                        executor,
+                        timer,
+                        Deadline.getSystemTicker(),
+                        new GrpcClientConnection.Listener() {
+                            @Override
+                            public void onEstablished() {
+                                established.complete(null);
+                            }
+
+                            @Override
+                            public void onClosed(Status reason) {
+                                established.completeExceptionally(
+                                        ConnectionFailures.fromPreface(
+                                                endpoint, tls, reason.getDescription()));
+                            }
+                        });
+        readerThreadFactory.newThread(() -> socket.readLoop(connection)).start();
+        connection.flush();
+        awaitSettings(established, timeout, connection);
+        return connection;
+    }
+
+    private static void awaitSettings(
+            CompletableFuture<Void> established, Duration timeout, GrpcClientConnection connection)
+            throws IOException {
+        IOException failure;
+        try {
+            established.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            return;
+        } catch (TimeoutException e) {
+            failure = new IOException("no HTTP/2 SETTINGS within " + timeout.toMillis() + " ms");
+        } catch (ExecutionException e) {
+            failure = (IOException) e.getCause();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            failure = new IOException("interrupted");
+        }
+        connection.disconnected(failure.getMessage());
+        throw failure;
+    }
+
+    private static Socket connect(ClientEndpoint endpoint, Duration timeout) throws IOException {
+        int timeoutMillis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
+        IOException firstFailure = null;
+        for (InetAddress address : HostLookup.addresses(endpoint.host())) {
+            Socket socket = new Socket();
+            try {
+                socket.setTcpNoDelay(true);
+                socket.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
+                socket.connect(new InetSocketAddress(address, endpoint.parsePort()), timeoutMillis);
+                return socket;
+            } catch (IOException e) {
+                socket.close();
+                if (firstFailure == null) {
+                    firstFailure = e;
+                } else {
+                    firstFailure.addSuppressed(e);
+                }
+            }
+        }
+        throw firstFailure;
+    }
+
+    private void readLoop(GrpcClientConnection connection) {
+        byte[] buffer = new byte[READ_BUFFER_BYTES];
+        String reason = "error reading from server: EOF";
+        try {
+            while (true) {
+                int count = in.read(buffer);
+                if (count < 0 || !connection.receive(buffer, 0, count)) {
+                    break;
+                }
+                connection.readComplete();
+            }
+        } catch (IOException e) {
+            reason = "error reading from server: " + e.getMessage();
+        }
+        connection.disconnected(reason);
+        close();
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+        out.write(bytes, offset, length);
+    }
+
+    @Override
+    public void close() {
+        try {
+            // Not the TLS socket: its close may wait for a writer.
+            rawSocket.close();
+        } catch (IOException e) {
+            // Nothing to do about it; the descriptor is released either way.
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package io.quorate.api.client.connection;
+
+import io.quorate.api.client.connection.ConnectionException.Reason;
+import io.quorate.api.tls.ClientSslContexts;
+import io.quorate.api.tls.ServerNames;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.security.GeneralSecurityException;
+import java.util.Optional;
+
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+
+/** Puts TLS with ALPN "h2" on a connected socket. */
+final class TlsSockets {
+    private TlsSockets() {}
+
+    /**
+     * Shakes hands, by the calling thread, under the socket's read timeout.
+     *
+     * @throws ConnectionException also when the files cannot be used, naming the file
+     */
+    static SSLSocket wrap(Socket socket, ClientEndpoint endpoint, Optional<ClientTlsConfig> tls)
+            throws IOException {
+        SSLContext context;
+        try {
+            context = context(tls);
+        } catch (IOException | GeneralSecurityException e) {
+            throw new ConnectionException(
+                    endpoint, Reason.INVALID_TLS_FILES, "TLS settings: " + e.getMessage(), e);
+        }
+        Optional<String> configuredName = tls.flatMap(ClientTlsConfig::serverName);
+        String name = stripTrailingDot(configuredName.orElse(endpoint.serverName()));
+        SSLSocket tlsSocket =
+                (SSLSocket)
+                        context.getSocketFactory()
+                                .createSocket(socket, name, endpoint.parsePort(), true);
+        SSLParameters parameters = tlsSocket.getSSLParameters();
+        parameters.setApplicationProtocols(new String[] {"h2"});
+        if (tls.isEmpty() || !tls.get().insecureSkipVerify()) {
+            parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        }
+        if (configuredName.isPresent() || endpoint.parseUnixSocket().isEmpty()) {
+            parameters.setServerNames(ServerNames.of(name));
+        }
+        tlsSocket.setSSLParameters(parameters);
+        try {
+            tlsSocket.startHandshake();
+        } catch (IOException e) {
+            boolean negotiated = "h2".equals(tlsSocket.getApplicationProtocol());
+            throw ConnectionFailures.fromHandshake(endpoint, tls, negotiated, e);
+        }
+        if (!"h2".equals(tlsSocket.getApplicationProtocol())) {
+            tlsSocket.close();
+            throw new ConnectionException(
+                    endpoint,
+                    Reason.HANDSHAKE_FAILED,
+                    "the server does not speak HTTP/2 (no ALPN h2)",
+                    null);
+        }
+        return tlsSocket;
+    }
+
+    /** Names from DNS end with one; those in certificates and in SNI do not. */
+    private static String stripTrailingDot(String name) {
+        return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
+    }
+
+    static SSLContext context(Optional<ClientTlsConfig> settings)
+            throws IOException, GeneralSecurityException {
+        return ClientSslContexts.create(
+                settings.flatMap(ClientTlsConfig::trustedCa),
+                settings.flatMap(ClientTlsConfig::certificate),
+                settings.flatMap(ClientTlsConfig::key),
+                settings.map(ClientTlsConfig::insecureSkipVerify).orElse(false));
+    }
+}

@@ -1,0 +1,147 @@
+package io.quorate.api.gateway;
+
+import io.grpc.Status;
+import io.quorate.api.common.JsonWriter;
+import io.quorate.api.http.HeaderFields;
+import io.quorate.api.http.HttpRequest;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.ResponseHead;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+
+/** Answers as etcd's gateway gives them. */
+final class GatewayResponses {
+    private static final HeaderFields JSON = HeaderFields.of("Content-Type", "application/json");
+    private static final HeaderFields TEXT =
+            HeaderFields.of(
+                    "Content-Type",
+                    "text/plain; charset=utf-8",
+                    "X-Content-Type-Options",
+                    "nosniff");
+
+    /** Of every answer that a service has given. */
+    static final ResponseHead OK =
+            new ResponseHead(
+                    200,
+                    HeaderFields.of(
+                            "Content-Type",
+                            "application/json",
+                            "Grpc-Metadata-Content-Type",
+                            "application/grpc"));
+
+    private GatewayResponses() {}
+
+    /** A refusal instead of an answer (GW-09). */
+    static void sendError(HttpResponseWriter responseWriter, Status status) {
+        if (status.getCode() == Status.Code.UNAUTHENTICATED) {
+            responseWriter.addHeaders(HeaderFields.of("WWW-Authenticate", message(status)));
+        }
+        responseWriter.send(
+                errorHead(status), errorBody(status).toString().getBytes(StandardCharsets.UTF_8));
+    }
+
+    /**
+     * Refuses a call whose certificate names a user, because the gateway would not use it (GW-14).
+     */
+    static void rejectCommonName(HttpResponseWriter responseWriter) {
+        responseWriter.send(
+                new ResponseHead(400, TEXT),
+                ("CommonName of client sending a request against gateway will be ignored and not"
+                                + " used as expected\n")
+                        .getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Refuses a websocket whose request is malformed, or of a version that nobody speaks now. */
+    static void rejectWebSocket(HttpResponseWriter responseWriter) {
+        responseWriter.addHeaders(HeaderFields.of("Sec-Websocket-Version", "13"));
+        responseWriter.send(
+                new ResponseHead(400, TEXT), "Bad Request\n".getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Sends a client to the path that it meant; only what it gets it is shown as a page. */
+    static void redirect(String path, HttpRequest request, HttpResponseWriter responseWriter) {
+        String query = request.query().isEmpty() ? "" : "?" + request.query();
+        responseWriter.addHeaders(HeaderFields.of("Location", path + query));
+        if (!request.method().equals("GET") && !request.method().equals("HEAD")) {
+            responseWriter.send(new ResponseHead(307, HeaderFields.of()), new byte[0]);
+            return;
+        }
+        String html = "<a href=\"" + escapeHtml(path + query) + "\">Temporary Redirect</a>.\n\n";
+        responseWriter.send(
+                new ResponseHead(307, HeaderFields.of("Content-Type", "text/html; charset=utf-8")),
+                html.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static String escapeHtml(String text) {
+        return text.replace("&", "&amp;")
+                .replace("<", "&lt;")
+                .replace(">", "&gt;")
+                .replace("\"", "&#34;")
+                .replace("'", "&#39;");
+    }
+
+    /** The path without empty, {@code .} and {@code ..} steps; a slash at its end stays. */
+    static String cleanPath(String path) {
+        if (!path.contains("//") && !path.contains("/.")) {
+            return path;
+        }
+        ArrayDeque<String> segments = new ArrayDeque<>();
+        for (String segment : path.split("/")) {
+            if (segment.equals("..")) {
+                segments.pollLast();
+            } else if (!segment.isEmpty() && !segment.equals(".")) {
+                segments.add(segment);
+            }
+        }
+        String cleaned = "/" + String.join("/", segments);
+        return path.endsWith("/") && !segments.isEmpty() ? cleaned + "/" : cleaned;
+    }
+
+    /** Tells why a call has failed: instead of an answer, or after some. */
+    static ResponseHead errorHead(Status status) {
+        return new ResponseHead(httpStatus(status.getCode()), JSON);
+    }
+
+    /** The last line of a stream that has failed (GW-07). */
+    static byte[] errorLine(Status status) {
+        JsonWriter json = JsonWriter.plain().beginObject().name("error");
+        write(status, json);
+        return (json.endObject() + "\n").getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static JsonWriter errorBody(Status status) {
+        return write(status, JsonWriter.plain());
+    }
+
+    private static JsonWriter write(Status status, JsonWriter json) {
+        json.beginObject().name("code").value(status.getCode().value());
+        String message = message(status);
+        if (!message.isEmpty()) {
+            json.name("message").value(message);
+        }
+        return json.endObject();
+    }
+
+    private static String message(Status status) {
+        return status.getDescription() == null ? "" : status.getDescription();
+    }
+
+    /** The HTTP status that stands for a code of gRPC (GW-10). */
+    static int httpStatus(Status.Code code) {
+        return switch (code) {
+            case OK -> 200;
+            case CANCELLED -> 499;
+            case INVALID_ARGUMENT, FAILED_PRECONDITION, OUT_OF_RANGE -> 400;
+            case UNAUTHENTICATED -> 401;
+            case PERMISSION_DENIED -> 403;
+            case NOT_FOUND -> 404;
+            case ALREADY_EXISTS, ABORTED -> 409;
+            case RESOURCE_EXHAUSTED -> 429;
+            case UNKNOWN, INTERNAL, DATA_LOSS -> 500;
+            case UNIMPLEMENTED -> 501;
+            case UNAVAILABLE -> 503;
+            case DEADLINE_EXCEEDED -> 504;
+        };
+    }
+}

@@ -1,0 +1,87 @@
+package io.quorate.api.gateway;
+
+import static java.util.Map.entry;
+
+import io.grpc.MethodDescriptor;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.ClusterGrpc;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.WatchGrpc;
+import io.quorate.api.proto.election.ElectionGrpc;
+import io.quorate.api.proto.lock.LockGrpc;
+
+import java.util.Map;
+
+/**
+ * Which call stands behind which path. etcd's protocol files say it in options that ours have not;
+ * RangeStream has no path there (GW-22).
+ */
+final class GatewayRoutes {
+    /** By what follows the prefix {@code /v3}. */
+    static final Map<String, MethodDescriptor<?, ?>> METHODS =
+            Map.ofEntries(
+                    // KV (GW-15)
+                    entry("/kv/range", KVGrpc.getRangeMethod()),
+                    entry("/kv/put", KVGrpc.getPutMethod()),
+                    entry("/kv/deleterange", KVGrpc.getDeleteRangeMethod()),
+                    entry("/kv/txn", KVGrpc.getTxnMethod()),
+                    entry("/kv/compaction", KVGrpc.getCompactMethod()),
+                    // Watch (GW-16)
+                    entry("/watch", WatchGrpc.getWatchMethod()),
+                    // Lease, three of the calls also where they were before 3.3 (GW-17)
+                    entry("/lease/grant", LeaseGrpc.getLeaseGrantMethod()),
+                    entry("/lease/revoke", LeaseGrpc.getLeaseRevokeMethod()),
+                    entry("/kv/lease/revoke", LeaseGrpc.getLeaseRevokeMethod()),
+                    entry("/lease/keepalive", LeaseGrpc.getLeaseKeepAliveMethod()),
+                    entry("/lease/timetolive", LeaseGrpc.getLeaseTimeToLiveMethod()),
+                    entry("/kv/lease/timetolive", LeaseGrpc.getLeaseTimeToLiveMethod()),
+                    entry("/lease/leases", LeaseGrpc.getLeaseLeasesMethod()),
+                    entry("/kv/lease/leases", LeaseGrpc.getLeaseLeasesMethod()),
+                    // Cluster (GW-18)
+                    entry("/cluster/member/add", ClusterGrpc.getMemberAddMethod()),
+                    entry("/cluster/member/remove", ClusterGrpc.getMemberRemoveMethod()),
+                    entry("/cluster/member/update", ClusterGrpc.getMemberUpdateMethod()),
+                    entry("/cluster/member/list", ClusterGrpc.getMemberListMethod()),
+                    entry("/cluster/member/promote", ClusterGrpc.getMemberPromoteMethod()),
+                    // Maintenance (GW-19)
+                    entry("/maintenance/alarm", MaintenanceGrpc.getAlarmMethod()),
+                    entry("/maintenance/status", MaintenanceGrpc.getStatusMethod()),
+                    entry("/maintenance/defragment", MaintenanceGrpc.getDefragmentMethod()),
+                    entry("/maintenance/hash", MaintenanceGrpc.getHashMethod()),
+                    entry("/maintenance/hashkv", MaintenanceGrpc.getHashKVMethod()),
+                    entry("/maintenance/snapshot", MaintenanceGrpc.getSnapshotMethod()),
+                    entry(
+                            "/maintenance/transfer-leadership",
+                            MaintenanceGrpc.getMoveLeaderMethod()),
+                    entry("/maintenance/downgrade", MaintenanceGrpc.getDowngradeMethod()),
+                    // Auth (GW-20)
+                    entry("/auth/enable", AuthGrpc.getAuthEnableMethod()),
+                    entry("/auth/disable", AuthGrpc.getAuthDisableMethod()),
+                    entry("/auth/status", AuthGrpc.getAuthStatusMethod()),
+                    entry("/auth/authenticate", AuthGrpc.getAuthenticateMethod()),
+                    entry("/auth/user/add", AuthGrpc.getUserAddMethod()),
+                    entry("/auth/user/get", AuthGrpc.getUserGetMethod()),
+                    entry("/auth/user/list", AuthGrpc.getUserListMethod()),
+                    entry("/auth/user/delete", AuthGrpc.getUserDeleteMethod()),
+                    entry("/auth/user/changepw", AuthGrpc.getUserChangePasswordMethod()),
+                    entry("/auth/user/grant", AuthGrpc.getUserGrantRoleMethod()),
+                    entry("/auth/user/revoke", AuthGrpc.getUserRevokeRoleMethod()),
+                    entry("/auth/role/add", AuthGrpc.getRoleAddMethod()),
+                    entry("/auth/role/get", AuthGrpc.getRoleGetMethod()),
+                    entry("/auth/role/list", AuthGrpc.getRoleListMethod()),
+                    entry("/auth/role/delete", AuthGrpc.getRoleDeleteMethod()),
+                    entry("/auth/role/grant", AuthGrpc.getRoleGrantPermissionMethod()),
+                    entry("/auth/role/revoke", AuthGrpc.getRoleRevokePermissionMethod()),
+                    // Lock and Election (GW-21)
+                    entry("/lock/lock", LockGrpc.getLockMethod()),
+                    entry("/lock/unlock", LockGrpc.getUnlockMethod()),
+                    entry("/election/campaign", ElectionGrpc.getCampaignMethod()),
+                    entry("/election/proclaim", ElectionGrpc.getProclaimMethod()),
+                    entry("/election/leader", ElectionGrpc.getLeaderMethod()),
+                    entry("/election/observe", ElectionGrpc.getObserveMethod()),
+                    entry("/election/resign", ElectionGrpc.getResignMethod()));
+
+    private GatewayRoutes() {}
+}

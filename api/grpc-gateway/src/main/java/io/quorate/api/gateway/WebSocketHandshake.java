@@ -1,0 +1,95 @@
+package io.quorate.api.gateway;
+
+import io.quorate.api.http.HeaderFields;
+import io.quorate.api.http.HttpRequest;
+
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * How a websocket begins (RFC 6455 §4), and which call it is. Browsers cannot set header fields for
+ * it, so a token comes as the subprotocol {@code Bearer, TOKEN}, or in the cookie {@code token}.
+ */
+final class WebSocketHandshake {
+    /** By the RFC: with it the answer shows that the server knows websockets. */
+    private static final String ACCEPT_GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
+
+    private static final String VERSION = "13";
+    private static final String PROTOCOL_HEADER = "sec-websocket-protocol";
+    private static final String BEARER = "Bearer";
+    private static final String COOKIE_PREFIX = "token=";
+
+    private WebSocketHandshake() {}
+
+    /** Whether a request wants to go on as a websocket. */
+    static boolean isUpgradeRequest(HttpRequest request) {
+        return request.header("upgrade").toLowerCase(Locale.ROOT).contains("websocket")
+                && request.header("connection").toLowerCase(Locale.ROOT).contains("upgrade");
+    }
+
+    /** Whether it may; if not, it is answered with the version that is spoken here. */
+    static boolean isValid(HttpRequest request) {
+        return request.method().equals("GET")
+                && request.header("sec-websocket-version").equals(VERSION)
+                && !request.header("sec-websocket-key").isEmpty();
+    }
+
+    /** Of the answer that begins the websocket. */
+    static HeaderFields responseHeaders(HttpRequest request) {
+        String key = request.header("sec-websocket-key") + ACCEPT_GUID;
+        List<String> fields =
+                new ArrayList<>(
+                        List.of(
+                                "Upgrade",
+                                "websocket",
+                                "Connection",
+                                "Upgrade",
+                                "Sec-WebSocket-Accept",
+                                Base64.getEncoder().encodeToString(sha1(key))));
+        if (request.header(PROTOCOL_HEADER).startsWith(BEARER)) {
+            fields.addAll(List.of("Sec-WebSocket-Protocol", BEARER));
+        }
+        return HeaderFields.of(fields.toArray(String[]::new));
+    }
+
+    private static byte[] sha1(String text) {
+        try {
+            return MessageDigest.getInstance("SHA-1")
+                    .digest(text.getBytes(StandardCharsets.US_ASCII));
+        } catch (NoSuchAlgorithmException e) {
+            throw new AssertionError("every JDK has it", e);
+        }
+    }
+
+    /** The call that is made over it, with the token as its only header field. */
+    static HttpRequest toRpcRequest(HttpRequest request) {
+        List<String> fields =
+                token(request).map(token -> List.of("authorization", token)).orElse(List.of());
+        String query = request.query().isEmpty() ? "" : "?" + request.query();
+        return new HttpRequest("POST", request.path() + query, fields, request.attributes());
+    }
+
+    /** Empty text for a subprotocol that has none: it names nobody, and is refused as that. */
+    private static Optional<String> token(HttpRequest request) {
+        for (String cookie : request.header("cookie").split(";")) {
+            if (cookie.strip().startsWith(COOKIE_PREFIX)) {
+                return Optional.of(BEARER + " " + cookie.strip().substring(COOKIE_PREFIX.length()));
+            }
+        }
+        String protocols = request.header(PROTOCOL_HEADER);
+        if (protocols.isEmpty()) {
+            return Optional.empty();
+        }
+        int index = protocols.indexOf(BEARER + ",");
+        return Optional.of(
+                index < 0
+                        ? ""
+                        : BEARER + " " + protocols.substring(index + BEARER.length() + 1).strip());
+    }
+}

@@ -1,0 +1,83 @@
+package io.quorate.api.gateway;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.http.HeaderFields;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.ResponseHead;
+
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+
+/** A client that takes its answer as it comes. */
+final class RecordingResponseWriter implements HttpResponseWriter {
+    private static final int TIMEOUT_SECONDS = 20;
+
+    private final LinkedBlockingQueue<String> chunks = new LinkedBlockingQueue<>();
+    private final CountDownLatch ended = new CountDownLatch(1);
+    private volatile ResponseHead head;
+    private volatile String extraHeaders = "";
+    private volatile boolean ready = true;
+
+    @Override
+    public void addHeaders(HeaderFields fields) {
+        extraHeaders += new String(fields.encodeHttp1(), StandardCharsets.ISO_8859_1);
+    }
+
+    @Override
+    public void send(ResponseHead head, byte[] body) {
+        begin(head);
+        write(body);
+        end();
+    }
+
+    @Override
+    public void begin(ResponseHead head) {
+        this.head = head;
+    }
+
+    @Override
+    public void write(byte[] bytes) {
+        assertFalse(isEnded(), "more after the end");
+        chunks.add(new String(bytes, StandardCharsets.UTF_8));
+    }
+
+    @Override
+    public void end() {
+        assertFalse(isEnded(), "ended twice");
+        ended.countDown();
+    }
+
+    @Override
+    public boolean isReady() {
+        return ready;
+    }
+
+    /** A client that does not keep up says so. */
+    void setReady(boolean value) {
+        ready = value;
+    }
+
+    boolean isEnded() {
+        return ended.getCount() == 0;
+    }
+
+    /** The next piece, when it comes. */
+    String nextChunk() throws InterruptedException {
+        return String.valueOf(chunks.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS));
+    }
+
+    /** Status and body of an answer that is complete, or gets so. */
+    String awaitResponse() throws InterruptedException {
+        assertTrue(ended.await(TIMEOUT_SECONDS, TimeUnit.SECONDS), "the answer does not end");
+        return head.status() + " " + String.join("", chunks);
+    }
+
+    /** The header fields, as lines of HTTP/1.1. */
+    String headers() {
+        return extraHeaders + new String(head.fields().encodeHttp1(), StandardCharsets.ISO_8859_1);
+    }
+}

@@ -1,8 +1,0 @@
-/** A pooled HTTP/1.1 client for member URLs: TCP or Unix domain sockets, with or without TLS. */
-module io.quorate.api.http {
-    requires transitive io.quorate.api.text;
-    requires io.quorate.api.tls;
-    requires org.apache.httpcomponents.core5.httpcore5;
-
-    exports io.quorate.api.http;
-}

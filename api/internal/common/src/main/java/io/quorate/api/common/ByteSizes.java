@@ -1,0 +1,31 @@
+package io.quorate.api.common;
+
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+
+/** Sizes for people, as etcd has them in its log and tables: {@code 512 B}, {@code 20 kB}. */
+public final class ByteSizes {
+    private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB", "PB", "EB"};
+
+    private ByteSizes() {}
+
+    /**
+     * The number in powers of 1000, with one digit behind the point where there is one before it.
+     *
+     * @param bytes unsigned
+     */
+    public static String format(long bytes) {
+        int unit = 0;
+        double size = bytes >= 0 ? bytes : (bytes >>> 1) * 2.0;
+        while (size >= 1000) {
+            size /= 1000;
+            unit++;
+        }
+        double rounded = Math.floor(size * 10 + 0.5) / 10;
+        int digits = unit > 0 && rounded < 10 ? 1 : 0;
+        // Go prints 20.5 without digits as 20.
+        return new BigDecimal(rounded).setScale(digits, RoundingMode.HALF_EVEN).toPlainString()
+                + " "
+                + UNITS[unit];
+    }
+}

@@ -1,0 +1,108 @@
+package io.quorate.api.common;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Atomic and durable creation of files and directories: stage, fsync, rename, fsync the parent.
+ * After a kill, a power cut or a full disk, the target is either as before or complete.
+ *
+ * <p>Thread-safe, but callers must not use one staging path concurrently. An interrupt of the
+ * calling thread makes a method fail with an {@link IOException}.
+ */
+public final class DurableFiles {
+    private DurableFiles() {}
+
+    /**
+     * Syncs a staged file or directory tree and renames it to its target. Durable on return.
+     *
+     * @param staged on the same file system as the target
+     * @param target replaced if it is a file or an empty directory
+     */
+    public static void publish(Path staged, Path target) throws IOException {
+        for (Path path : walk(staged)) {
+            if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) syncDirectory(path);
+            else if (Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) sync(path);
+        }
+        Files.move(staged, target, StandardCopyOption.ATOMIC_MOVE);
+        syncDirectory(target.toAbsolutePath().getParent());
+    }
+
+    /**
+     * Creates or replaces a file. It is staged as {@code NAME.tmp}, which replaces whatever an
+     * interrupted call left there. Durable on return.
+     *
+     * @param attributes of the new file, such as its permissions
+     */
+    public static void write(Path target, byte[] content, FileAttribute<?>... attributes)
+            throws IOException {
+        Path staged = target.resolveSibling(target.getFileName() + ".tmp");
+        Files.deleteIfExists(staged);
+        try {
+            var options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+            try (FileChannel file = FileChannel.open(staged, options, attributes)) {
+                ByteBuffer bytes = ByteBuffer.wrap(content);
+                while (bytes.hasRemaining()) file.write(bytes);
+            }
+            publish(staged, target);
+        } finally {
+            Files.deleteIfExists(staged);
+        }
+    }
+
+    /** Like {@link Files#createDirectories}, but the new directories are durable on return. */
+    public static void createDirectories(Path directory, FileAttribute<?>... attributes)
+            throws IOException {
+        Path absolute = directory.toAbsolutePath();
+        Path existing = absolute;
+        while (!Files.exists(existing)) existing = existing.getParent();
+        Files.createDirectories(directory, attributes);
+        for (Path created = absolute; !created.equals(existing); created = created.getParent()) {
+            syncDirectory(created.getParent());
+        }
+    }
+
+    /**
+     * Makes the entries of a directory durable. Like PostgreSQL, it does nothing where that is
+     * impossible: without read permission, and on file systems that report {@code EINVAL}.
+     */
+    public static void syncDirectory(Path directory) throws IOException {
+        try {
+            sync(directory);
+        } catch (IOException e) {
+            boolean impossible =
+                    e instanceof AccessDeniedException || "Invalid argument".equals(e.getMessage());
+            if (!impossible) throw e;
+        }
+    }
+
+    /** Deletes a file or a directory tree if it exists. Not atomic; follows no symbolic link. */
+    public static void deleteTree(Path tree) throws IOException {
+        if (!Files.exists(tree, LinkOption.NOFOLLOW_LINKS)) return;
+        for (Path path : walk(tree).reversed()) Files.delete(path);
+    }
+
+    private static void sync(Path path) throws IOException {
+        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+            channel.force(true);
+        }
+    }
+
+    /** Returns all paths of a tree, each directory before its entries. */
+    private static List<Path> walk(Path tree) throws IOException {
+        try (Stream<Path> paths = Files.walk(tree)) {
+            return paths.toList();
+        }
+    }
+}

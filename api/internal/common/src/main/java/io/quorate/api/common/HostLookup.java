@@ -1,0 +1,45 @@
+package io.quorate.api.common;
+
+import java.net.IDN;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.Locale;
+
+/** Resolves the hosts of URLs and endpoints as Go's dialer does. Thread-safe. */
+public final class HostLookup {
+    private HostLookup() {}
+
+    /**
+     * Returns all addresses of a host, to be tried in order. May block on DNS. Call it for each
+     * connection: the addresses of a name change.
+     *
+     * @param host a name or an IP address without brackets; empty for the loopback address
+     * @return at least one
+     * @throws UnknownHostException with the message {@code lookup HOST: no such host}
+     */
+    public static List<InetAddress> addresses(String host) throws UnknownHostException {
+        // The JDK's resolver for -Djdk.net.hosts.file is case-sensitive; so is an IPv6 zone.
+        String name = host.indexOf(':') >= 0 ? host : toAscii(host).toLowerCase(Locale.ROOT);
+        try {
+            return List.of(InetAddress.getAllByName(name));
+        } catch (UnknownHostException e) {
+            // Go finds "a.example." in /etc/hosts; the C library does not.
+            if (name.matches(".*[^.]\\.")) return addresses(name.substring(0, name.length() - 1));
+            var unknown = new UnknownHostException("lookup " + host + ": no such host");
+            unknown.initCause(e);
+            throw unknown;
+        }
+    }
+
+    /** Converts an internationalized name to Punycode; returns other hosts as is. */
+    public static String toAscii(String host) {
+        if (host.chars().allMatch(c -> c < 0x80) || host.indexOf(':') >= 0) return host;
+        try {
+            return IDN.toASCII(host, IDN.ALLOW_UNASSIGNED);
+        } catch (IllegalArgumentException e) {
+            // No such name can exist, so the lookup fails.
+            return GoUrl.encodeHost(host);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package io.quorate.api.common;
+
+import java.net.InetAddress;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Parses IP addresses with the rules of Go's {@code net.ParseIP}, without a DNS query. Thread-safe.
+ *
+ * <p>The JDK also accepts {@code 127.1}, {@code 2130706433} and {@code 010.0.0.1}. In Go these are
+ * host names.
+ */
+public final class IpLiteral {
+    private static final String OCTET = "(?:0|[1-9][0-9]{0,2})";
+    private static final String IPV4 = OCTET + "(?:\\." + OCTET + "){3}";
+    private static final String GROUP = "[0-9a-fA-F]{0,4}";
+    private static final Pattern LITERAL_PATTERN =
+            Pattern.compile(IPV4 + "|(?:" + GROUP + ":){2,8}(?:" + GROUP + "|" + IPV4 + ")");
+
+    private IpLiteral() {}
+
+    /**
+     * Parses an IPv4 or IPv6 address.
+     *
+     * @param text without brackets and without a zone
+     * @return empty for any other string; an IPv4 address for an IPv4-mapped one
+     */
+    public static Optional<InetAddress> parse(String text) {
+        if (!LITERAL_PATTERN.matcher(text).matches()) return Optional.empty();
+        try {
+            return Optional.of(InetAddress.ofLiteral(text));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Removes the zone of an IPv6 address ({@code fe80::1%eth0}); returns other hosts as is. */
+    public static String withoutZone(String host) {
+        int percent = host.indexOf('%');
+        return percent > 0 && host.lastIndexOf(':', percent) >= 0
+                ? host.substring(0, percent)
+                : host;
+    }
+}

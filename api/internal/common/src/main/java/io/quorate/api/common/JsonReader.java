@@ -1,0 +1,240 @@
+package io.quorate.api.common;
+
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Reads a JSON text (RFC 8259) from its start to its end, a name or value at a time. Its caller
+ * knows what may come:
+ *
+ * <pre>
+ * for (boolean more = json.beginObject(); more; more = json.moreFields()) {
+ *     switch (json.name()) {
+ *         case "id" -&gt; id = json.word();
+ *         default -&gt; json.skip();
+ *     }
+ * }
+ * json.end();
+ * </pre>
+ *
+ * For a text of any shape there is {@link #parse}. All methods throw an {@link
+ * IllegalArgumentException} when something else comes. Not thread-safe.
+ */
+public final class JsonReader {
+    /** So that a hostile text does not use up the stack. */
+    private static final int MAX_DEPTH = 50;
+
+    /**
+     * Bounds the state of callers that read a nested structure; a v2 directory takes two levels.
+     * Recursion this deep can overflow a default thread stack.
+     */
+    private static final int MAX_NESTING = 4096;
+
+    /**
+     * Callers bound the input size, and v2 keys appear as property names, so lengths are not
+     * limited and names are not cached. The parser runs one token ahead of {@link #begin}.
+     */
+    private static final JsonFactory FACTORY =
+            JsonFactory.builder()
+                    .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
+                    .streamReadConstraints(
+                            StreamReadConstraints.builder()
+                                    .maxNestingDepth(MAX_NESTING + 2)
+                                    .maxNameLength(Integer.MAX_VALUE)
+                                    .maxStringLength(Integer.MAX_VALUE)
+                                    .build())
+                    .build();
+
+    private final JsonParser parser;
+
+    /** Whether the parser's current token has not been consumed yet. */
+    private boolean peeked;
+
+    public JsonReader(String input) {
+        this.parser = FACTORY.createParser(ObjectReadContext.empty(), input);
+    }
+
+    /**
+     * A whole text: objects as maps in their order, of equal names the last one; arrays as lists;
+     * numbers as doubles; texts, truth values and null as themselves.
+     */
+    public static Object parse(String input) {
+        JsonReader json = new JsonReader(input);
+        Object value = json.value(0);
+        json.end();
+        return value;
+    }
+
+    private Object value(int depth) {
+        if (depth > MAX_DEPTH) throw unlike("less depth");
+        return switch (kind()) {
+            case OBJECT -> {
+                Map<String, Object> fields = new LinkedHashMap<>();
+                for (boolean more = beginObject(); more; more = moreFields()) {
+                    fields.put(name(), value(depth + 1));
+                }
+                yield fields;
+            }
+            case ARRAY -> {
+                List<Object> elements = new ArrayList<>();
+                for (boolean more = beginArray(); more; more = moreElements()) {
+                    elements.add(value(depth + 1));
+                }
+                yield elements;
+            }
+            case STRING -> string();
+            case LITERAL -> literalValue(literal());
+        };
+    }
+
+    private static Object literalValue(String literal) {
+        return switch (literal) {
+            case "true" -> true;
+            case "false" -> false;
+            case "null" -> null;
+            default -> Double.valueOf(literal);
+        };
+    }
+
+    /** What a value is. */
+    public enum Kind {
+        OBJECT,
+        ARRAY,
+        STRING,
+        /** A number, true, false or null. */
+        LITERAL
+    }
+
+    /** What comes next, which is a value. */
+    public Kind kind() {
+        return switch (peek()) {
+            case START_OBJECT -> Kind.OBJECT;
+            case START_ARRAY -> Kind.ARRAY;
+            case VALUE_STRING -> Kind.STRING;
+            default -> Kind.LITERAL;
+        };
+    }
+
+    /** Goes into an object; whether it has a field. */
+    public boolean beginObject() {
+        return begin(JsonToken.START_OBJECT, JsonToken.END_OBJECT);
+    }
+
+    /** After the value of a field: whether there is another one. */
+    public boolean moreFields() {
+        return more(JsonToken.END_OBJECT);
+    }
+
+    /** The name of a field. */
+    public String name() {
+        return consume(peek() == JsonToken.PROPERTY_NAME, "a property name");
+    }
+
+    /** Goes into an array; whether it has an element. */
+    public boolean beginArray() {
+        return begin(JsonToken.START_ARRAY, JsonToken.END_ARRAY);
+    }
+
+    /** After an element: whether there is another one. */
+    public boolean moreElements() {
+        return more(JsonToken.END_ARRAY);
+    }
+
+    /** A text, without its quotes and escapes. */
+    public String string() {
+        return consume(peek() == JsonToken.VALUE_STRING, "a string");
+    }
+
+    /** A number, true, false or null, as it stands there. */
+    public String literal() {
+        return consume(
+                kind() == Kind.LITERAL && peek().isScalarValue(), "a number, boolean or null");
+    }
+
+    /** Passes over a value. */
+    public void skip() {
+        skip(0);
+    }
+
+    private void skip(int depth) {
+        if (depth > MAX_DEPTH) throw unlike("less depth");
+        switch (kind()) {
+            case OBJECT -> {
+                for (boolean more = beginObject(); more; more = moreFields()) {
+                    name();
+                    skip(depth + 1);
+                }
+            }
+            case ARRAY -> {
+                for (boolean more = beginArray(); more; more = moreElements()) skip(depth + 1);
+            }
+            case STRING -> string();
+            case LITERAL -> literal();
+        }
+    }
+
+    /** Nothing may come any more. */
+    public void end() {
+        if (peeked || nextToken() != null) throw unlike("the end");
+        parser.close();
+    }
+
+    private boolean begin(JsonToken start, JsonToken end) {
+        consume(peek() == start, "'" + start.asString() + "'");
+        int nesting = parser.streamReadContext().getNestingDepth();
+        boolean more = more(end);
+        if (more && nesting > MAX_NESTING) throw unlike("less depth");
+        return more;
+    }
+
+    private boolean more(JsonToken end) {
+        peeked = peek() != end;
+        return peeked;
+    }
+
+    private JsonToken peek() {
+        if (!peeked && nextToken() == null) throw unlike("more");
+        peeked = true;
+        return parser.currentToken();
+    }
+
+    private JsonToken nextToken() {
+        try {
+            return parser.nextToken();
+        } catch (JacksonException e) {
+            throw syntaxError(e);
+        }
+    }
+
+    /** Consumes the peeked token and returns its text. Jackson decodes strings only now. */
+    private String consume(boolean matches, String expected) {
+        if (!matches) throw unlike(expected);
+        peeked = false;
+        try {
+            return parser.getString();
+        } catch (JacksonException e) {
+            throw syntaxError(e);
+        }
+    }
+
+    private IllegalArgumentException syntaxError(JacksonException e) {
+        return new IllegalArgumentException("not JSON: " + e.getOriginalMessage() + position(), e);
+    }
+
+    private IllegalArgumentException unlike(String expected) {
+        return new IllegalArgumentException("not JSON: " + expected + " expected" + position());
+    }
+
+    private String position() {
+        return " at character " + parser.currentLocation().getCharOffset();
+    }
+}

@@ -1,0 +1,179 @@
+package io.quorate.api.common;
+
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.PrettyPrinter;
+import tools.jackson.core.SerializableString;
+import tools.jackson.core.StreamWriteConstraints;
+import tools.jackson.core.TokenStreamContext;
+import tools.jackson.core.io.CharacterEscapes;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.core.util.DefaultPrettyPrinter;
+import tools.jackson.core.util.JsonpCharacterEscapes;
+import tools.jackson.core.util.Separators;
+
+import java.io.StringWriter;
+
+/**
+ * Writes JSON text. Its caller sees to names and values coming in turn; commas are its business.
+ * Not thread-safe.
+ */
+public final class JsonWriter {
+    /** Nesting is not limited, because clients choose the depth of the v2 tree. */
+    private static final JsonFactory NEVER_ESCAPED =
+            JsonFactory.builder()
+                    .disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE)
+                    .disable(JsonWriteFeature.ESCAPE_FORWARD_SLASHES)
+                    .streamWriteConstraints(
+                            StreamWriteConstraints.builder()
+                                    .maxNestingDepth(Integer.MAX_VALUE)
+                                    .build())
+                    .build();
+
+    private static final JsonFactory GO =
+            NEVER_ESCAPED.rebuild().characterEscapes(new GoEscapes()).build();
+
+    private static final ObjectWriteContext SPACED =
+            new ObjectWriteContext.Base() {
+                @Override
+                public PrettyPrinter getPrettyPrinter() {
+                    return new DefaultPrettyPrinter(
+                                    Separators.createDefaultInstance()
+                                            .withObjectNameValueSpacing(Separators.Spacing.AFTER)
+                                            .withObjectEntrySpacing(Separators.Spacing.AFTER)
+                                            .withArrayElementSpacing(Separators.Spacing.AFTER)
+                                            .withObjectEmptySeparator("")
+                                            .withArrayEmptySeparator(""))
+                            .withObjectIndenter(null)
+                            .withArrayIndenter(null);
+                }
+            };
+
+    private final StringWriter out = new StringWriter(256);
+    private final JsonGenerator generator;
+
+    private JsonWriter(JsonFactory factory, ObjectWriteContext context) {
+        this.generator = factory.createGenerator(context, out);
+    }
+
+    /** Escapes what Go's encoding/json escapes: also {@code < > &} and U+2028, U+2029. */
+    public static JsonWriter goCompatible() {
+        return new JsonWriter(GO, ObjectWriteContext.empty());
+    }
+
+    /** Escapes what JSON demands. */
+    public static JsonWriter plain() {
+        return new JsonWriter(NEVER_ESCAPED, ObjectWriteContext.empty());
+    }
+
+    /** The same for people: with a space behind each comma and colon. */
+    public static JsonWriter spaced() {
+        return new JsonWriter(NEVER_ESCAPED, SPACED);
+    }
+
+    /** One text in quotes, with the escapes of {@link #goCompatible}. */
+    public static String quote(String text) {
+        return goCompatible().value(text).toString();
+    }
+
+    public JsonWriter beginObject() {
+        generator.writeStartObject();
+        return this;
+    }
+
+    public JsonWriter endObject() {
+        generator.writeEndObject();
+        return this;
+    }
+
+    public JsonWriter beginArray() {
+        generator.writeStartArray();
+        return this;
+    }
+
+    public JsonWriter endArray() {
+        generator.writeEndArray();
+        return this;
+    }
+
+    /** The name of the next value. */
+    public JsonWriter name(String name) {
+        generator.writeName(name);
+        return this;
+    }
+
+    public JsonWriter value(String text) {
+        generator.writeString(text);
+        return this;
+    }
+
+    public JsonWriter value(long number) {
+        generator.writeNumber(number);
+        return this;
+    }
+
+    /** The number as an unsigned one. */
+    public JsonWriter unsigned(long number) {
+        generator.writeNumber(Long.toUnsignedString(number));
+        return this;
+    }
+
+    /** As JSON has it: a number that is none, such as infinity, becomes a text. */
+    public JsonWriter value(double number) {
+        generator.writeNumber(number);
+        return this;
+    }
+
+    public JsonWriter value(boolean flag) {
+        generator.writeBoolean(flag);
+        return this;
+    }
+
+    /** Standard base64 with padding, in quotes. */
+    public JsonWriter value(byte[] bytes) {
+        generator.writeBinary(bytes);
+        return this;
+    }
+
+    public JsonWriter nullValue() {
+        generator.writeNull();
+        return this;
+    }
+
+    /** Returns the output so far. After a complete value, nothing more can be written. */
+    @Override
+    public String toString() {
+        if (!generator.isClosed()) {
+            generator.flush();
+            TokenStreamContext context = generator.streamWriteContext();
+            // Closing returns the generator's buffer to Jackson's pool.
+            if (context.inRoot() && context.getEntryCount() > 0) generator.close();
+        }
+        return out.toString();
+    }
+
+    /** The additional escapes of Go's {@code encoding/json}. */
+    private static final class GoEscapes extends CharacterEscapes {
+        private static final long serialVersionUID = 1;
+
+        private final int[] ascii = standardAsciiEscapesForJSON();
+
+        GoEscapes() {
+            ascii['/'] = ESCAPE_NONE;
+            ascii['<'] = ESCAPE_STANDARD;
+            ascii['>'] = ESCAPE_STANDARD;
+            ascii['&'] = ESCAPE_STANDARD;
+        }
+
+        @Override
+        public int[] getEscapeCodesForAscii() {
+            return ascii;
+        }
+
+        @Override
+        public SerializableString getEscapeSequence(int c) {
+            return JsonpCharacterEscapes.instance().getEscapeSequence(c);
+        }
+    }
+}

@@ -1,0 +1,29 @@
+package io.quorate.api.common;
+
+import java.util.regex.Pattern;
+
+/** Removes secrets from text that is about to be logged or served. Thread-safe. */
+public final class Redaction {
+    /** What stands in for a secret. */
+    public static final String MASK = "***";
+
+    /**
+     * User information, up to the last at sign: operators do not always escape a password. The
+     * length is bounded because clients influence log lines.
+     */
+    private static final Pattern USER_INFO =
+            Pattern.compile("://(?:[^\\s/@:]{0,256}:(?:(?!://)\\S){0,1024}|[^\\s/@,\"]{1,256})@");
+
+    /** The parts of a URL that its parse error quotes. They may belong to an unescaped password. */
+    private static final Pattern QUOTED_PART =
+            Pattern.compile("(parse |invalid (?:port|URL escape|character) )\"\\S{0,1400}\"");
+
+    private Redaction() {}
+
+    /** Replaces the user information of every URL in the text (RFC 3986, section 3.2.1). */
+    public static String maskUrlCredentials(String text) {
+        if (text.indexOf('@') < 0) return text;
+        String masked = USER_INFO.matcher(text).replaceAll("://" + MASK + "@");
+        return masked.equals(text) ? text : QUOTED_PART.matcher(masked).replaceAll("$1" + MASK);
+    }
+}

@@ -1,0 +1,281 @@
+package io.quorate.api.common;
+
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
+
+/**
+ * A log file that is put aside when it has reached its size, and a new one begun (FL-86, FL-87).
+ * Old ones lie beside it as {@code NAME-2026-01-31T23-59-59.999.EXT}, perhaps with {@code .gz}, as
+ * etcd names them; those that are too many or too old are deleted whenever a file is put aside.
+ *
+ * <p>Not thread-safe; the tidying is left to an executor.
+ */
+public final class RotatingFile extends OutputStream {
+    private static final DateTimeFormatter TIMESTAMP_FORMAT =
+            DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss.SSS", Locale.ROOT);
+    private static final String GZIP_SUFFIX = ".gz";
+
+    private final Path file;
+    private final RotationConfig config;
+    private final InstantSource clock;
+    private final Executor cleanupExecutor;
+    private OutputStream out;
+    private long size;
+
+    /**
+     * @param maxSizeBytes what a file may have; a line is never split
+     * @param maxAgeDays of old files; 0 for any
+     * @param maxBackups old files to keep; 0 for any number
+     * @param localTime whether their names have the local time instead of UTC
+     * @param compress whether they are compressed
+     */
+    public record RotationConfig(
+            long maxSizeBytes,
+            int maxAgeDays,
+            int maxBackups,
+            boolean localTime,
+            boolean compress) {
+        private static final int DEFAULT_MEGABYTES = 100;
+
+        /**
+         * Reads etcd's JSON; keys that are unknown are passed over.
+         *
+         * @throws IllegalArgumentException in etcd's words
+         */
+        public static RotationConfig parse(String json) {
+            Object parsed;
+            try {
+                parsed = JsonReader.parse(json);
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException(
+                        "improperly formatted log rotation config: " + e.getMessage(), e);
+            }
+            if (!(parsed instanceof Map<?, ?> fields)) {
+                throw new IllegalArgumentException("invalid log rotation config: not an object");
+            }
+            int megabytes = number(fields, "maxsize");
+            return new RotationConfig(
+                    (megabytes == 0 ? DEFAULT_MEGABYTES : megabytes) * (1L << 20),
+                    number(fields, "maxage"),
+                    number(fields, "maxbackups"),
+                    bool(fields, "localtime"),
+                    bool(fields, "compress"));
+        }
+
+        private static int number(Map<?, ?> fields, String name) {
+            return switch (field(fields, name)) {
+                case null -> 0;
+                case Double number when number >= 0 && number == number.intValue() ->
+                        number.intValue();
+                default -> throw invalid(name, "a whole number that is not negative");
+            };
+        }
+
+        private static boolean bool(Map<?, ?> fields, String name) {
+            return switch (field(fields, name)) {
+                case null -> false;
+                case Boolean bool -> bool;
+                default -> throw invalid(name, "true or false");
+            };
+        }
+
+        private static Object field(Map<?, ?> fields, String name) {
+            for (Map.Entry<?, ?> field : fields.entrySet()) {
+                if (name.equalsIgnoreCase(String.valueOf(field.getKey()))) return field.getValue();
+            }
+            return null;
+        }
+
+        private static IllegalArgumentException invalid(String name, String expected) {
+            return new IllegalArgumentException(
+                    "invalid log rotation config: \"" + name + "\" must be " + expected);
+        }
+    }
+
+    /**
+     * Opens the file, which may be there already; lines are appended.
+     *
+     * @param cleanupExecutor runs what deletes and compresses old files, in a thread of its own
+     * @throws IOException when the file cannot be written, or its folder cannot be made
+     */
+    public RotatingFile(
+            Path file, RotationConfig config, InstantSource clock, Executor cleanupExecutor)
+            throws IOException {
+        this.file = file.toAbsolutePath();
+        this.config = config;
+        this.clock = clock;
+        this.cleanupExecutor = cleanupExecutor;
+        Files.createDirectories(this.file.getParent());
+        open();
+        cleanupExecutor.execute(this::cleanUp);
+    }
+
+    private void open() throws IOException {
+        out = appendTo(file);
+        size = Files.size(file);
+    }
+
+    /** A new file is for its owner alone, as it names users and keys. */
+    private static OutputStream appendTo(Path path) throws IOException {
+        if (Files.notExists(path, LinkOption.NOFOLLOW_LINKS)
+                && path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+            Files.createFile(
+                    path,
+                    PosixFilePermissions.asFileAttribute(
+                            PosixFilePermissions.fromString("rw-------")));
+        }
+        return Files.newOutputStream(path, CREATE, APPEND);
+    }
+
+    @Override
+    public void write(int value) throws IOException {
+        write(new byte[] {(byte) value}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] line, int offset, int length) throws IOException {
+        if (size > 0 && size + length > config.maxSizeBytes) rotate();
+        out.write(line, offset, length);
+        size += length;
+    }
+
+    /** A file that cannot be put aside is written on: lines count more than sizes. */
+    private void rotate() throws IOException {
+        if (Files.exists(file) && !Files.isRegularFile(file)) {
+            // A pipe or a device, such as /dev/stdout, stays where it is.
+            size = 0;
+            return;
+        }
+        out.close();
+        try {
+            Files.move(file, nextBackupPath());
+        } catch (IOException e) {
+            // As said above; the next line tries again.
+        }
+        open();
+        cleanupExecutor.execute(this::cleanUp);
+    }
+
+    private Path nextBackupPath() {
+        ZoneId zone = config.localTime ? ZoneId.systemDefault() : ZoneOffset.UTC;
+        Instant now = clock.instant();
+        while (true) {
+            Path name =
+                    file.resolveSibling(
+                            prefix() + TIMESTAMP_FORMAT.format(now.atZone(zone)) + suffix());
+            if (!Files.exists(name)) return name;
+            now = now.plusMillis(1);
+        }
+    }
+
+    private String prefix() {
+        String name = file.getFileName().toString();
+        return name.substring(0, name.length() - suffix().length()) + "-";
+    }
+
+    /** From the last dot of the name on. */
+    private String suffix() {
+        String name = file.getFileName().toString();
+        int dot = name.lastIndexOf('.');
+        return dot < 0 ? "" : name.substring(dot);
+    }
+
+    /** An old file; compressed ones may lie beside what they were made of. */
+    private record Backup(Path path, LocalDateTime timestamp, boolean compressed) {}
+
+    private synchronized void cleanUp() {
+        try {
+            Set<LocalDateTime> kept = new HashSet<>();
+            ZoneId zone = config.localTime ? ZoneId.systemDefault() : ZoneOffset.UTC;
+            LocalDateTime oldest =
+                    LocalDateTime.ofInstant(
+                            clock.instant().minus(Duration.ofDays(config.maxAgeDays)), zone);
+            for (Backup backup : listBackups()) {
+                kept.add(backup.timestamp);
+                boolean tooMany = config.maxBackups > 0 && kept.size() > config.maxBackups;
+                boolean tooOld = config.maxAgeDays > 0 && backup.timestamp.isBefore(oldest);
+                if (tooMany || tooOld) {
+                    Files.deleteIfExists(backup.path);
+                } else if (config.compress && !backup.compressed) {
+                    compress(backup.path);
+                }
+            }
+        } catch (IOException e) {
+            // Old files are left as they are; the next rotation tries again. The log itself, which
+            // is written meanwhile, is no place to tell it.
+        }
+    }
+
+    /** Newest first. */
+    private List<Backup> listBackups() throws IOException {
+        List<Backup> backups = new ArrayList<>();
+        try (Stream<Path> files = Files.list(file.getParent())) {
+            files.forEach(path -> parseBackup(path).ifPresent(backups::add));
+        }
+        backups.sort(Comparator.comparing(Backup::timestamp).reversed());
+        return backups;
+    }
+
+    private Optional<Backup> parseBackup(Path path) {
+        String name = path.getFileName().toString();
+        boolean compressed = name.endsWith(GZIP_SUFFIX);
+        String uncompressedName =
+                compressed ? name.substring(0, name.length() - GZIP_SUFFIX.length()) : name;
+        boolean nameMatches =
+                uncompressedName.startsWith(prefix()) && uncompressedName.endsWith(suffix());
+        if (!nameMatches || uncompressedName.length() < prefix().length() + suffix().length()) {
+            return Optional.empty();
+        }
+        String timestamp =
+                uncompressedName.substring(
+                        prefix().length(), uncompressedName.length() - suffix().length());
+        try {
+            return Optional.of(
+                    new Backup(path, LocalDateTime.parse(timestamp, TIMESTAMP_FORMAT), compressed));
+        } catch (DateTimeParseException notABackup) {
+            return Optional.empty();
+        }
+    }
+
+    private static void compress(Path path) throws IOException {
+        Path target = path.resolveSibling(path.getFileName() + GZIP_SUFFIX);
+        Files.deleteIfExists(target);
+        try (InputStream in = Files.newInputStream(path);
+                OutputStream gzip = new GZIPOutputStream(appendTo(target))) {
+            in.transferTo(gzip);
+        }
+        Files.delete(path);
+    }
+
+    @Override
+    public void close() throws IOException {
+        out.close();
+    }
+}

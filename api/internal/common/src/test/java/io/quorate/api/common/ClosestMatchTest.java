@@ -1,0 +1,19 @@
+package io.quorate.api.common;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.util.List;
+import java.util.Optional;
+
+final class ClosestMatchTest {
+    @ParameterizedTest
+    @CsvSource({"xodos,xodus", "fiel,file", "momory,memory", "rocksdb,", "f,"})
+    void suggestsOnlyForLikelyTypos(String typed, String expected) {
+        assertEquals(
+                Optional.ofNullable(expected),
+                ClosestMatch.find(typed, List.of("file", "memory", "xodus")));
+    }
+}

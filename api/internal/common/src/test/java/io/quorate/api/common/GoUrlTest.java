@@ -1,0 +1,127 @@
+package io.quorate.api.common;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.stream.Stream;
+
+/** Compares {@link GoUrl} with Go's {@code net/url}, on a table and on mutations of it. */
+@Timeout(300)
+final class GoUrlTest {
+    private static final long SEED = Long.getLong("url.seed", 1);
+    private static final int MUTATIONS = Integer.getInteger("url.mutations", 20_000);
+
+    private static final List<String> TABLE =
+            List.of(
+                    "http://127.0.0.1:2380",
+                    "http://stack_etcd1:2380",
+                    "https://_a.1b.-c-:2380",
+                    "HTTP://ETCD.Example.COM.:2380",
+                    "http://[::1]:2380",
+                    "http://[::ffff:1.2.3.4]:2380",
+                    "http://[1:2:3:4:5:6:7:8]:1",
+                    "http://[1:2:3:4:5:6:7::]:1",
+                    "http://[fe80::1%25eth0]:2380",
+                    "http://[fe80::1%eth0]:2380",
+                    "http://[127.0.0.1]:2380",
+                    "http://bücher.example:2380",
+                    "http://user:p%40ss@host:2380",
+                    "http://:2380",
+                    "http://host:",
+                    "http://host:99999/a%20b?c#d",
+                    "http:host",
+                    "127.0.0.1:2380",
+                    "//host:2380",
+                    "unix://localhost:2380",
+                    "unixs:///run/etcd/a b",
+                    "unix:/run/etcd",
+                    "unix:peer.sock");
+    private static final List<String> INSERTED =
+            List.of(
+                    ":", "/", "[", "]", "%", "%25", "%41", "%20", "%c3%a4", "@", "?", "#", ".", "_",
+                    " ", "\t", "0", "9", "f", "Z", "ä", "::", "\"", "<", "\\", "{", "!", "*", ",");
+
+    @Test
+    void parsesAndRejectsLikeGo(@TempDir Path directory) throws Exception {
+        Optional<Path> go =
+                Stream.concat(
+                                Stream.of(System.getenv("PATH").split(":")),
+                                Stream.of("/usr/local/go/bin"))
+                        .map(searchPath -> Path.of(searchPath, "go"))
+                        .filter(Files::isExecutable)
+                        .findFirst();
+        assumeTrue(go.isPresent(), "Go is not installed");
+        List<String> urls = urls();
+        Path input = directory.resolve("urls");
+        Files.write(input, urls.stream().map(GoUrlTest::hex).toList());
+        ProcessBuilder run = new ProcessBuilder(go.get().toString(), "run", "src/test/go/urls.go");
+        run.environment().put("GOTOOLCHAIN", "local");
+        Process process = run.redirectInput(input.toFile()).redirectErrorStream(true).start();
+        List<String> lines = process.inputReader().lines().toList();
+        assertEquals(0, process.waitFor(), lines::toString);
+        assertEquals(urls.size(), lines.size());
+
+        List<String> differences = new ArrayList<>();
+        for (int i = 0; i < urls.size(); i++) {
+            String expected =
+                    new String(HexFormat.of().parseHex(lines.get(i)), StandardCharsets.UTF_8);
+            String actual = describe(urls.get(i));
+            if (!withoutDetail(expected).equals(withoutDetail(actual))) {
+                differences.add(
+                        "%s%n  Go:   %s%n  ours: %s%n".formatted(urls.get(i), expected, actual));
+            }
+        }
+        assertTrue(
+                differences.isEmpty(),
+                () -> "seed " + SEED + ": " + differences.stream().limit(10).toList());
+    }
+
+    private static List<String> urls() {
+        List<String> urls = new ArrayList<>(TABLE);
+        Random random = new Random(SEED);
+        for (int i = 0; i < MUTATIONS; i++) {
+            StringBuilder url = new StringBuilder(TABLE.get(random.nextInt(TABLE.size())));
+            for (int edits = 1 + random.nextInt(3); edits > 0; edits--) {
+                int position = random.nextInt(url.length() + 1);
+                String text = INSERTED.get(random.nextInt(INSERTED.size()));
+                url.replace(
+                        position, position + random.nextInt(2), random.nextInt(4) == 0 ? "" : text);
+            }
+            urls.add(url.toString());
+        }
+        return urls;
+    }
+
+    private static String describe(String text) {
+        try {
+            GoUrl url = GoUrl.parse(text);
+            String splits = String.valueOf(url.splitsIntoHostAndPort());
+            return String.join(
+                    " | ", url.scheme(), url.host(), url.port(), url.path(), url.base(), splits);
+        } catch (InvalidValueException e) {
+            return e.getMessage();
+        }
+    }
+
+    /** Go also says what is wrong with an IP address. */
+    private static String withoutDetail(String description) {
+        return description.replaceFirst("(invalid host: ParseAddr).*", "$1");
+    }
+
+    private static String hex(String text) {
+        return HexFormat.of().formatHex(text.getBytes(StandardCharsets.UTF_8));
+    }
+}

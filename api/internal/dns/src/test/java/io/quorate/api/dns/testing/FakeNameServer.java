@@ -1,0 +1,172 @@
+package io.quorate.api.dns.testing;
+
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** A name server for tests (RFC 1035, RFC 2782): services and IPv4 addresses, on a UDP port. */
+public final class FakeNameServer implements AutoCloseable {
+    private static final int TYPE_A = 1;
+    private static final int TYPE_SRV = 33;
+    private static final int CLASS_IN = 1;
+    private static final int RESPONSE_FLAGS = 0x8580;
+    private static final int NXDOMAIN = 3;
+    private static final int TTL_SECONDS = 60;
+
+    private final DatagramSocket socket;
+    private final Map<String, List<Service>> services = new ConcurrentHashMap<>();
+    private final Map<String, List<String>> addresses = new ConcurrentHashMap<>();
+    private volatile boolean rotating;
+    private int responseCount;
+
+    /** An SRV record. */
+    public record Service(int priority, int weight, int port, String host) {}
+
+    /** A server on a port that the system chose. */
+    public FakeNameServer(Map<String, List<Service>> services) throws IOException {
+        this(0, services);
+    }
+
+    /**
+     * A server on this port of the loopback address, 0 for any.
+     *
+     * @param services by their names, in lower case and without a dot at the end
+     */
+    public FakeNameServer(int port, Map<String, List<Service>> services) throws IOException {
+        this(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), services);
+    }
+
+    /** A server at any address of its machine. */
+    public FakeNameServer(InetSocketAddress address, Map<String, List<Service>> services)
+            throws IOException {
+        this.services.putAll(services);
+        this.socket = new DatagramSocket(address);
+        Thread.ofPlatform().daemon().name("name-server").start(this::serve);
+    }
+
+    /** From now on the service runs there. */
+    public FakeNameServer serve(String name, Service... targets) {
+        services.put(name, List.of(targets));
+        return this;
+    }
+
+    /** From now on the host has these addresses, in this order. */
+    public FakeNameServer addHost(String name, String... ipAddresses) {
+        addresses.put(name, List.of(ipAddresses));
+        return this;
+    }
+
+    /** From now on each answer begins with another record, as from servers that spread the load. */
+    public FakeNameServer rotateRecords() {
+        rotating = true;
+        return this;
+    }
+
+    /** The port it is asked at. */
+    public int port() {
+        return socket.getLocalPort();
+    }
+
+    /** As the JDK wants it named. */
+    public String url() {
+        return "dns://127.0.0.1:" + port();
+    }
+
+    private void serve() {
+        byte[] bytes = new byte[512];
+        while (!socket.isClosed()) {
+            DatagramPacket packet = new DatagramPacket(bytes, bytes.length);
+            try {
+                socket.receive(packet);
+                byte[] response = respond(ByteBuffer.wrap(bytes, 0, packet.getLength()));
+                socket.send(
+                        new DatagramPacket(response, response.length, packet.getSocketAddress()));
+            } catch (SocketException closed) {
+                return;
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+
+    private byte[] respond(ByteBuffer query) throws IOException {
+        short id = query.getShort();
+        query.position(12);
+        StringBuilder labels = new StringBuilder();
+        for (int length = query.get(); length > 0; length = query.get()) {
+            byte[] label = new byte[length];
+            query.get(label);
+            labels.append(labels.isEmpty() ? "" : ".");
+            labels.append(new String(label, StandardCharsets.US_ASCII).toLowerCase(Locale.ROOT));
+        }
+        String name = labels.toString();
+        int type = query.getShort();
+        List<byte[]> records = records(name, type);
+        boolean known = services.containsKey(name) || addresses.containsKey(name);
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        DataOutputStream out = new DataOutputStream(bytes);
+        out.writeShort(id);
+        out.writeShort(RESPONSE_FLAGS | (known ? 0 : NXDOMAIN));
+        for (int count : List.of(1, records.size(), 0, 0)) out.writeShort(count);
+        writeName(out, name);
+        out.writeShort(type);
+        out.writeShort(CLASS_IN);
+        for (byte[] record : records) {
+            writeName(out, name);
+            out.writeShort(type);
+            out.writeShort(CLASS_IN);
+            out.writeInt(TTL_SECONDS);
+            out.writeShort(record.length);
+            out.write(record);
+        }
+        return bytes.toByteArray();
+    }
+
+    private List<byte[]> records(String name, int type) throws IOException {
+        List<byte[]> records = new ArrayList<>();
+        if (type == TYPE_A) {
+            for (String ipAddress : addresses.getOrDefault(name, List.of())) {
+                records.add(InetAddress.getByName(ipAddress).getAddress());
+            }
+        } else if (type == TYPE_SRV) {
+            for (Service service : services.getOrDefault(name, List.of())) {
+                ByteArrayOutputStream data = new ByteArrayOutputStream();
+                DataOutputStream fields = new DataOutputStream(data);
+                fields.writeShort(service.priority);
+                fields.writeShort(service.weight);
+                fields.writeShort(service.port);
+                writeName(fields, service.host);
+                records.add(data.toByteArray());
+            }
+        }
+        if (rotating) Collections.rotate(records, responseCount++);
+        return records;
+    }
+
+    private static void writeName(DataOutputStream out, String name) throws IOException {
+        for (String label : name.split("\\.")) {
+            out.writeByte(label.length());
+            out.writeBytes(label);
+        }
+        out.writeByte(0);
+    }
+
+    @Override
+    public void close() {
+        socket.close();
+    }
+}

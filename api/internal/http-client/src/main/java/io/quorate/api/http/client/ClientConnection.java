@@ -1,0 +1,303 @@
+package io.quorate.api.http.client;
+
+import io.quorate.api.common.HostLookup;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.tls.ChannelSocket;
+
+import org.apache.hc.core5.http.ClassicHttpRequest;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.ConnectionClosedException;
+import org.apache.hc.core5.http.Header;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.HttpHeaders;
+import org.apache.hc.core5.http.MalformedChunkCodingException;
+import org.apache.hc.core5.http.MessageConstraintException;
+import org.apache.hc.core5.http.NoHttpResponseException;
+import org.apache.hc.core5.http.ParseException;
+import org.apache.hc.core5.http.TruncatedChunkException;
+import org.apache.hc.core5.http.config.Http1Config;
+import org.apache.hc.core5.http.impl.io.DefaultBHttpClientConnection;
+import org.apache.hc.core5.http.impl.io.DefaultHttpResponseParserFactory;
+import org.apache.hc.core5.http.impl.io.HttpRequestExecutor;
+import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
+import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
+import org.apache.hc.core5.http.message.BasicLineParser;
+import org.apache.hc.core5.http.message.StatusLine;
+import org.apache.hc.core5.http.protocol.HttpCoreContext;
+import org.apache.hc.core5.io.CloseMode;
+import org.apache.hc.core5.io.Closer;
+import org.apache.hc.core5.io.ModalCloseable;
+import org.apache.hc.core5.util.CharArrayBuffer;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ProtocolException;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.SocketChannel;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+
+/**
+ * One connection of an {@link HttpClient}, established by its first request. One thread at a time
+ * sends requests; any thread may close it.
+ *
+ * <p>A timeout closes the socket from a timer, so it also covers handshakes, blocked writes and
+ * responses that trickle in. The socket is backed by a channel, so an interrupt closes it too.
+ */
+final class ClientConnection implements ModalCloseable {
+    private static final Http1Config LIMITS =
+            Http1Config.custom().setMaxLineLength(16 << 10).setMaxHeaderCount(100).build();
+    private static final HttpRequestExecutor EXECUTOR = new HttpRequestExecutor();
+
+    private final MemberUrl origin;
+    private final Optional<MemberUrl> proxy;
+    private final TlsLayer tls;
+    private final Duration connectTimeout;
+
+    /** The socket below TLS, whose close never blocks; null before the first attempt to connect. */
+    private volatile Socket socket;
+
+    private volatile boolean closed;
+    private volatile boolean timedOut;
+    private DefaultBHttpClientConnection http;
+
+    ClientConnection(
+            MemberUrl origin, Optional<MemberUrl> proxy, TlsLayer tls, Duration connectTimeout) {
+        this.origin = origin;
+        this.proxy = proxy;
+        this.tls = tls;
+        this.connectTimeout = connectTimeout;
+    }
+
+    /**
+     * Sends a request and reads its response; fails as {@link HttpClient#send} does.
+     *
+     * @param headerDeadline deadline for the response headers, by {@link System#nanoTime}
+     * @param deadline deadline for the whole response
+     */
+    Response exchange(Request request, long headerDeadline, long deadline) throws IOException {
+        boolean keepAlive = false;
+        CompletableFuture<Void> timer = closeAt(headerDeadline);
+        try {
+            if (http == null) connect(headerDeadline);
+            socket.setSoTimeout(Math.clamp(request.readTimeout().toMillis(), 0, Integer.MAX_VALUE));
+            if (http == null) http = bind(origin.isSecure() ? handshake() : socket);
+            HttpCoreContext context = HttpCoreContext.create();
+            ClassicHttpRequest message = toHttpCoreRequest(request);
+            ClassicHttpResponse head = EXECUTOR.execute(message, http, context);
+            if (deadline != headerDeadline && timer.complete(null)) timer = closeAt(deadline);
+            Response response = read(head, request.maxResponseBytes());
+            keepAlive = EXECUTOR.keepAlive(message, head, http, context);
+            return response;
+        } catch (IOException | HttpException e) {
+            throw translate(e);
+        } finally {
+            if (!timer.complete(null) || !keepAlive) close();
+        }
+    }
+
+    boolean isReusable() {
+        return !closed;
+    }
+
+    /** Starts a timer that closes the connection, unless the returned future is completed first. */
+    private CompletableFuture<Void> closeAt(long deadline) {
+        CompletableFuture<Void> timer = new CompletableFuture<>();
+        timer.orTimeout(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)
+                .exceptionally(expired -> {
+                    timedOut = true;
+                    close();
+                    return null;
+                });
+        return timer;
+    }
+
+    private void connect(long deadline) throws IOException {
+        MemberUrl server = proxy.orElse(origin);
+        if (server.isUnixSocket()) {
+            connectUnix(server, deadline);
+        } else {
+            connectTcp(server, deadline);
+        }
+    }
+
+    private Socket handshake() throws IOException, HttpException {
+        if (proxy.isPresent()) tunnel();
+        try {
+            SSLSocket tlsSocket = tls.wrap(socket, origin.serverName(), origin.port());
+            SSLParameters parameters = tlsSocket.getSSLParameters();
+            parameters.setEndpointIdentificationAlgorithm("HTTPS");
+            tlsSocket.setSSLParameters(parameters);
+            tlsSocket.startHandshake();
+            return tlsSocket;
+        } catch (GeneralSecurityException e) {
+            throw new SSLException(e.getMessage(), e);
+        }
+    }
+
+    private void connectUnix(MemberUrl server, long deadline) throws IOException {
+        try {
+            setSocket(ChannelSocket.connect(server.socketPath(), connectMillis(deadline, 1)));
+        } catch (SocketException e) {
+            throw connectFailure(e);
+        }
+    }
+
+    /** Tries all addresses of the host in turn, because a server may listen on only one of them. */
+    private void connectTcp(MemberUrl server, long deadline) throws IOException {
+        List<InetAddress> addresses = HostLookup.addresses(server.host());
+        IOException firstFailure = null;
+        for (int i = 0; i < addresses.size(); i++) {
+            setSocket(SocketChannel.open().socket());
+            try {
+                socket.setTcpNoDelay(true);
+                socket.setKeepAlive(true);
+                socket.connect(
+                        new InetSocketAddress(addresses.get(i), server.port()),
+                        connectMillis(deadline, addresses.size() - i));
+                return;
+            } catch (SocketException | SocketTimeoutException e) {
+                socket.close();
+                if (firstFailure == null) {
+                    firstFailure = e instanceof SocketException ? connectFailure(e) : e;
+                }
+            }
+        }
+        throw firstFailure;
+    }
+
+    /** Shares the remaining time among the addresses that are still to be tried. */
+    private int connectMillis(long deadline, int remainingAddresses) {
+        long share = Math.ceilDiv(deadline - System.nanoTime(), 1_000_000L * remainingAddresses);
+        return Math.clamp(Math.min(share, connectTimeout.toMillis()), 1, Integer.MAX_VALUE);
+    }
+
+    private static IOException connectFailure(IOException cause) {
+        IOException failure = new ConnectException(cause.getMessage());
+        failure.initCause(cause);
+        return failure;
+    }
+
+    private void setSocket(Socket opened) throws IOException {
+        socket = opened;
+        // After the assignment, so that either this thread or close() sees the other.
+        if (closed) throw new ClosedChannelException();
+    }
+
+    /** Opens a tunnel through the proxy (RFC 9110, section 9.3.6). */
+    private void tunnel() throws IOException, HttpException {
+        var connect = new BasicClassicHttpRequest("CONNECT", null, null, origin.authority());
+        connect.addHeader(HttpHeaders.HOST, origin.authority());
+        int status = EXECUTOR.execute(connect, bind(socket), HttpCoreContext.create()).getCode();
+        if (status / 100 != 2) {
+            throw new ConnectException(
+                    "the proxy rejected a tunnel to " + origin + " with status " + status);
+        }
+    }
+
+    private static DefaultBHttpClientConnection bind(Socket connected) throws IOException {
+        var parsers = new DefaultHttpResponseParserFactory(LIMITS, new StatusLineParser(), null);
+        var bound = new DefaultBHttpClientConnection(LIMITS, null, null, null, null, null, parsers);
+        bound.bind(connected);
+        return bound;
+    }
+
+    private ClassicHttpRequest toHttpCoreRequest(Request request) {
+        boolean absolute = proxy.isPresent() && !origin.isSecure();
+        String host = origin.authority();
+        // Virtual hosts and proxies may not recognize a name with its default port.
+        if (origin.port() == (origin.isSecure() ? 443 : 80)) {
+            host = host.substring(0, host.lastIndexOf(':'));
+        }
+        String target = (absolute ? "http://" + host : "") + request.target();
+        var message = new BasicClassicHttpRequest(request.method(), null, null, target);
+        message.addHeader(HttpHeaders.HOST, host);
+        request.headers().forEach(message::addHeader);
+        if (request.body().length > 0 || !request.method().equals("GET")) {
+            message.addHeader(HttpHeaders.CONTENT_LENGTH, request.body().length);
+            message.setEntity(new ByteArrayEntity(request.body(), null));
+        }
+        return message;
+    }
+
+    private Response read(ClassicHttpResponse head, int maxBytes) throws IOException {
+        Map<String, String> headers = new HashMap<>();
+        for (Header header : head.getHeaders()) {
+            headers.putIfAbsent(header.getName().toLowerCase(Locale.ROOT), header.getValue());
+        }
+        if (head.getEntity() == null) return new Response(head.getCode(), headers, new byte[0]);
+        // The stream is not closed: that would read a body of any length to its end.
+        var content = head.getEntity().getContent();
+        byte[] body = content.readNBytes(maxBytes);
+        if (content.read() >= 0) {
+            throw new ProtocolException(
+                    "the response from " + origin + " exceeds " + maxBytes + " bytes");
+        }
+        return new Response(head.getCode(), headers, body);
+    }
+
+    /** Maps a failure to the exceptions that {@link HttpClient#send} documents. */
+    private IOException translate(Exception cause) {
+        IOException failure;
+        if (timedOut) {
+            failure = new SocketTimeoutException("the request to " + origin + " timed out");
+        } else if (Thread.currentThread().isInterrupted()) {
+            failure = new InterruptedIOException("the request to " + origin + " was interrupted");
+        } else if (cause instanceof NoHttpResponseException
+                || cause instanceof ConnectionClosedException
+                || cause instanceof TruncatedChunkException) {
+            failure = new EOFException(origin + " closed the connection before the response ended");
+        } else if (cause instanceof HttpException
+                || cause instanceof MessageConstraintException
+                || cause instanceof MalformedChunkCodingException) {
+            failure = new ProtocolException(cause.getMessage());
+        } else {
+            return (IOException) cause;
+        }
+        failure.initCause(cause);
+        return failure;
+    }
+
+    @Override
+    public void close(CloseMode mode) {
+        close();
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        Closer.closeQuietly(socket);
+    }
+
+    /** Reports a server that does not speak HTTP with the message of Go's client. */
+    private static final class StatusLineParser extends BasicLineParser {
+        @Override
+        public StatusLine parseStatusLine(CharArrayBuffer line) throws ParseException {
+            try {
+                StatusLine status = super.parseStatusLine(line);
+                if (status.getStatusCode() >= 100 && status.getStatusCode() <= 999) return status;
+            } catch (ParseException | IllegalArgumentException e) {
+                // Reported below.
+            }
+            throw new ParseException("malformed HTTP response \"" + line + "\"");
+        }
+    }
+}

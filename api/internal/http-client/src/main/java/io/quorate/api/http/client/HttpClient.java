@@ -1,0 +1,173 @@
+package io.quorate.api.http.client;
+
+import io.quorate.api.common.MemberUrl;
+
+import org.apache.hc.core5.io.CloseMode;
+import org.apache.hc.core5.pool.PoolEntry;
+import org.apache.hc.core5.pool.PoolReusePolicy;
+import org.apache.hc.core5.pool.StrictConnPool;
+import org.apache.hc.core5.util.TimeValue;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.ProtocolException;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * A blocking HTTP/1.1 client with a bounded connection pool, built on Apache HttpCore. Thread-safe.
+ *
+ * <p>A server may close an idle connection at any time (RFC 9112, section 9.5). Therefore only
+ * idempotent requests use a pooled connection, and they are retried once on a new connection if it
+ * fails. Any other request gets a new connection and is sent at most once. Redirects are not
+ * followed.
+ */
+public final class HttpClient implements AutoCloseable {
+    /** Bounds how long a changed DNS record or a revoked certificate goes unnoticed. */
+    private static final long CONNECTION_LIFETIME_SECONDS = 60;
+
+    private final TlsLayer tls;
+    private final Optional<MemberUrl> proxy;
+    private final Duration connectTimeout;
+    private final StrictConnPool<MemberUrl, ClientConnection> pool;
+
+    /**
+     * Creates a client that connects directly. It has no thread, and no socket until it is used.
+     *
+     * @param tls for {@code https} and {@code unixs}
+     * @param connectTimeout limit for connecting to one address of a host, without TLS
+     * @param maxConnections per origin; further requests wait for a free connection
+     */
+    public HttpClient(TlsLayer tls, Duration connectTimeout, int maxConnections) {
+        this(tls, connectTimeout, maxConnections, Optional.empty());
+    }
+
+    /**
+     * Creates a client that may connect through an HTTP proxy.
+     *
+     * @param proxy reached without TLS; {@code https} is tunneled with {@code CONNECT}
+     */
+    public HttpClient(
+            TlsLayer tls, Duration connectTimeout, int maxConnections, Optional<MemberUrl> proxy) {
+        this.tls = tls;
+        this.proxy = proxy;
+        this.connectTimeout = connectTimeout;
+        this.pool =
+                new StrictConnPool<>(
+                        maxConnections,
+                        Integer.MAX_VALUE,
+                        TimeValue.ofSeconds(CONNECTION_LIFETIME_SECONDS),
+                        PoolReusePolicy.LIFO,
+                        null);
+    }
+
+    /**
+     * Sends a request and reads the whole response, whatever its status. Name resolution is subject
+     * to the resolver's timeouts, not to those of the request.
+     *
+     * @throws java.net.UnknownHostException if the host has no address; nothing was sent
+     * @throws java.net.ConnectException if no address accepted the connection; nothing was sent
+     * @throws SocketTimeoutException if a timeout expired
+     * @throws InterruptedIOException if the thread was interrupted; its interrupt status stays set
+     * @throws java.io.EOFException if the server closed the connection before the response ended
+     * @throws ProtocolException if the response is malformed or exceeds a limit
+     * @throws IOException on any other failure, and after {@link #close}
+     */
+    public Response send(MemberUrl origin, Request request) throws IOException {
+        long start = System.nanoTime();
+        long deadline = start + request.timeout().toNanos();
+        long headerDeadline =
+                start + Math.min(request.headerTimeout().toNanos(), request.timeout().toNanos());
+        PoolEntry<MemberUrl, ClientConnection> entry = lease(origin, headerDeadline);
+        try {
+            ClientConnection pooled = entry.getConnection();
+            if (pooled != null && request.idempotent()) {
+                try {
+                    return pooled.exchange(request, headerDeadline, deadline);
+                } catch (InterruptedIOException | ProtocolException e) {
+                    throw e;
+                } catch (IOException stale) {
+                    // Retried below.
+                }
+            }
+            return replaceConnection(entry).exchange(request, headerDeadline, deadline);
+        } catch (SocketTimeoutException e) {
+            // Whatever silenced this connection has probably silenced the idle ones too.
+            pool.enumAvailable(idle -> {
+                if (idle.getRoute().equals(origin)) idle.discardConnection(CloseMode.IMMEDIATE);
+            });
+            throw e;
+        } finally {
+            release(entry);
+        }
+    }
+
+    private ClientConnection replaceConnection(PoolEntry<MemberUrl, ClientConnection> entry)
+            throws IOException {
+        entry.discardConnection(CloseMode.IMMEDIATE);
+        ClientConnection connection =
+                new ClientConnection(entry.getRoute(), proxy, tls, connectTimeout);
+        entry.assignConnection(connection);
+        // After the assignment, so that either this thread or close() sees the other.
+        if (pool.isShutdown()) throw closedException();
+        CompletableFuture.delayedExecutor(CONNECTION_LIFETIME_SECONDS + 1, TimeUnit.SECONDS)
+                .execute(pool::closeExpired);
+        return connection;
+    }
+
+    private PoolEntry<MemberUrl, ClientConnection> lease(MemberUrl origin, long deadline)
+            throws IOException {
+        Future<PoolEntry<MemberUrl, ClientConnection>> lease;
+        try {
+            lease = pool.lease(origin, null);
+        } catch (IllegalStateException shutDown) {
+            throw closedException();
+        }
+        try {
+            return lease.get(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            abandon(lease);
+            throw new SocketTimeoutException(
+                    "timed out waiting for a free connection to " + origin);
+        } catch (InterruptedException | CancellationException e) {
+            abandon(lease);
+            if (e instanceof InterruptedException) Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the request to " + origin + " was interrupted");
+        } catch (ExecutionException e) {
+            throw new IOException(e.getCause());
+        }
+    }
+
+    /** Cancels a lease request, or returns its entry if the pool has granted it in the meantime. */
+    private void abandon(Future<PoolEntry<MemberUrl, ClientConnection>> lease) {
+        lease.cancel(false);
+        if (lease.state() == Future.State.SUCCESS) release(lease.resultNow());
+    }
+
+    private void release(PoolEntry<MemberUrl, ClientConnection> entry) {
+        ClientConnection connection = entry.getConnection();
+        boolean reusable =
+                connection != null
+                        && connection.isReusable()
+                        && !entry.getValidityDeadline().isExpired();
+        if (!reusable) entry.discardConnection(CloseMode.IMMEDIATE);
+        pool.release(entry, reusable);
+    }
+
+    private static IOException closedException() {
+        return new IOException("the HTTP client is closed");
+    }
+
+    /** Closes all connections. Requests that are using one fail. Idempotent. */
+    @Override
+    public void close() {
+        pool.close(CloseMode.IMMEDIATE);
+    }
+}

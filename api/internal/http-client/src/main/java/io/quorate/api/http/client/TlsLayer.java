@@ -1,0 +1,70 @@
+package io.quorate.api.http.client;
+
+import io.quorate.api.tls.ClientSslContexts;
+import io.quorate.api.tls.ServerNames;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.security.GeneralSecurityException;
+import java.util.Optional;
+
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
+
+/**
+ * Layers TLS over a connected socket. The client then enables host name verification and performs
+ * the handshake. Implementations must be thread-safe.
+ */
+@FunctionalInterface
+public interface TlsLayer {
+    /** Trusts the system's certificate authorities and presents no client certificate. */
+    TlsLayer DEFAULT =
+            of(
+                    () ->
+                            ClientSslContexts.create(
+                                    Optional.empty(), Optional.empty(), Optional.empty(), false),
+                    Optional.empty());
+
+    /** Creates the TLS context of one connection, for example from PEM files. */
+    @FunctionalInterface
+    interface ContextFactory {
+        SSLContext create() throws IOException, GeneralSecurityException;
+    }
+
+    /**
+     * Returns a client socket whose handshake has not begun.
+     *
+     * @param host the name or address that the server's certificate must have
+     * @throws GeneralSecurityException if a key or certificate cannot be used
+     */
+    SSLSocket wrap(Socket socket, String host, int port)
+            throws IOException, GeneralSecurityException;
+
+    /**
+     * Returns a layer that creates a context for every connection.
+     *
+     * @param serverName the name that the certificate must have, if not the URL's host
+     */
+    static TlsLayer of(ContextFactory contexts, Optional<String> serverName) {
+        return (socket, host, port) ->
+                of(contexts.create().getSocketFactory())
+                        .wrap(socket, serverName.orElse(host), port);
+    }
+
+    /** Returns a layer that uses the given factory for every connection. */
+    static TlsLayer of(SSLSocketFactory factory) {
+        return (socket, host, port) -> {
+            SSLSocket tlsSocket = (SSLSocket) factory.createSocket(socket, host, port, true);
+            SSLParameters parameters = tlsSocket.getSSLParameters();
+            // The JDK omits SNI for a name without a dot or with an underscore; Go sends it.
+            // Port 0 is a Unix domain socket, whose file name need not be a host name.
+            if (parameters.getServerNames() == null && port != 0) {
+                parameters.setServerNames(ServerNames.of(host));
+                tlsSocket.setSSLParameters(parameters);
+            }
+            return tlsSocket;
+        };
+    }
+}

@@ -1,0 +1,649 @@
+package io.quorate.api.http.grpc.client;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.quorate.api.http.grpc.MessageDeframer;
+import io.quorate.api.http.grpc.ReassemblyBudget;
+import io.quorate.api.http.hpack.HpackDecoder;
+import io.quorate.api.http.hpack.ReceivedHeaders;
+import io.quorate.api.http.http2.ByteSink;
+import io.quorate.api.http.http2.Http2Writer;
+import io.quorate.api.http.http2.KeepAliveManager;
+import io.quorate.api.http.http2.OutboundStream;
+import io.quorate.api.http.http2.frame.HeaderBlockAssembler;
+import io.quorate.api.http.http2.frame.Http2ConnectionException;
+import io.quorate.api.http.http2.frame.Http2ErrorCode;
+import io.quorate.api.http.http2.frame.Http2FrameReader;
+import io.quorate.api.http.http2.frame.Http2Frames;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntConsumer;
+
+/**
+ * The client's end of one HTTP/2 connection (RFC 9113) that carries gRPC: an {@code
+ * io.grpc.Channel} to one server, without I/O, name look-up or reconnecting. A reader thread puts
+ * bytes in with {@link #receive}, bytes come out at the {@link ByteSink}.
+ *
+ * <p>The first call leaves together with the preface and SETTINGS, in one write; the server's
+ * SETTINGS are not waited for. Calls above the server's limit of open streams wait.
+ *
+ * <p>Threads: {@code receive}, {@code readComplete} and {@code disconnected} by the one reader
+ * thread, which is never blocked by a call, by a window or by the socket; everything else by any.
+ */
+public final class GrpcClientConnection extends Channel {
+    /** Told once each. Called by any thread, without locks; must not block. */
+    public interface Listener {
+        /** The server's first SETTINGS have come: it speaks HTTP/2. */
+        default void onEstablished() {}
+
+        /** No new call can be opened here; those that run go on. */
+        default void onGoAway() {}
+
+        /**
+         * All calls have ended; the sink is closed.
+         *
+         * @param reason why, as calls were told
+         */
+        default void onClosed(Status reason) {}
+    }
+
+    private static final int WINDOW_UPDATE_DIVISOR = 4;
+    private static final int HEADER_TABLE_BYTES = 4096;
+    private static final long KEEPALIVE_PING = 0x716b_6565_7061_6c76L;
+
+    private final ByteSink sink;
+    private final GrpcClientSettings settings;
+    private final String authority;
+    private final boolean tls;
+    private final Executor executor;
+    private final ScheduledExecutorService timer;
+    private final Deadline.Ticker ticker;
+    private final Listener listener;
+    private final Http2Writer writer;
+    private final Http2FrameReader frameReader;
+    private final HpackDecoder hpack;
+    private final HeaderBlockAssembler headerAssembler;
+    private final ReassemblyBudget budget = new ReassemblyBudget(Long.MAX_VALUE);
+    private final AtomicLong bufferedBytes = new AtomicLong();
+    private final ConcurrentHashMap<Integer, GrpcClientCall<?, ?>> streams =
+            new ConcurrentHashMap<>();
+
+    /** Every started call that has not ended, also those without a stream yet. */
+    private final Set<GrpcClientCall<?, ?>> calls = ConcurrentHashMap.newKeySet();
+
+    private final AtomicBoolean closed = new AtomicBoolean();
+    private final AtomicBoolean goingAway = new AtomicBoolean();
+    private final KeepAliveManager keepAlive;
+
+    private volatile Status closeStatus = Status.UNAVAILABLE.withDescription("connection closed");
+    private volatile boolean draining;
+    private volatile long lastReadNanos;
+
+    /** The thread in {@link #receive}; calls made there are flushed when it pauses. */
+    private volatile Thread readerThread;
+
+    private boolean settingsSeen;
+    private int receiveWindow = Http2Frames.DEFAULT_WINDOW_BYTES;
+    private int unacknowledgedBytes;
+
+    /**
+     * Begins a connection; nothing is written before the first call or {@link #flush}.
+     *
+     * @param authority what the server sees as {@code :authority}, host and port
+     * @param tls whether the sink encrypts, for {@code :scheme}
+     * @param executor runs listeners, unless a call brings an executor of its own, and writes on
+     *     behalf of the reader: a virtual thread for each task. One that runs tasks in the caller's
+     *     thread makes the reader write by itself, and wait while the server does not read; for
+     *     load tools
+     * @param timer for deadlines and keepalive; its tasks are short. Stays the caller's
+     * @param ticker the clock that goes with the timer
+     */
+    public GrpcClientConnection(
+            ByteSink sink,
+            GrpcClientSettings settings,
+            String authority,
+            boolean tls,
+            Executor executor,
+            ScheduledExecutorService timer,
+            Deadline.Ticker ticker,
+            Listener listener) {
+        this.sink = sink;
+        this.settings = settings;
+        this.authority = authority;
+        this.tls = tls;
+        this.executor = executor;
+        this.timer = timer;
+        this.ticker = ticker;
+        this.listener = listener;
+        this.writer =
+                new Http2Writer(
+                        sink,
+                        executor,
+                        blockLength -> {},
+                        settings.streamQueueBytes(),
+                        Long.MAX_VALUE,
+                        () -> abort(Status.UNAVAILABLE.withDescription("error writing: closed")),
+                        () -> {});
+        this.frameReader = new Http2FrameReader(new byte[0], this::onFrame);
+        this.hpack = new HpackDecoder(HEADER_TABLE_BYTES, settings.maxHeaderListBytes());
+        this.headerAssembler =
+                new HeaderBlockAssembler(
+                        settings.maxHeaderListBytes() + Http2Frames.DEFAULT_MAX_FRAME_BYTES);
+        this.lastReadNanos = ticker.nanoTime();
+        this.keepAlive =
+                new KeepAliveManager(
+                        new KeepAliveAdapter(),
+                        ticker,
+                        settings.keepAliveInterval(),
+                        settings.keepAliveTimeout());
+        writer.queueUnlimitedControlFrame(Http2Frames.preface());
+        writer.queueUnlimitedControlFrame(
+                Http2Frames.settings(
+                        Http2Frames.SETTING_ENABLE_PUSH,
+                        0,
+                        Http2Frames.SETTING_INITIAL_WINDOW_SIZE,
+                        settings.streamWindowBytes(),
+                        Http2Frames.SETTING_MAX_HEADER_LIST_SIZE,
+                        settings.maxHeaderListBytes()));
+        int extraWindow = settings.connectionWindowBytes() - Http2Frames.DEFAULT_WINDOW_BYTES;
+        if (extraWindow > 0) {
+            writer.queueUnlimitedControlFrame(Http2Frames.windowUpdate(0, extraWindow));
+            receiveWindow += extraWindow;
+        }
+        keepAlive.start();
+    }
+
+    /**
+     * A call on this connection. Of the options: deadline, executor, authority, compressor and
+     * message size limits; credentials are metadata here, put them in there.
+     *
+     * <p>{@code sendMessage} blocks while the call's queue is above its limit, and may block on the
+     * socket as {@code start} and {@code halfClose} may: call them from threads that may.
+     *
+     * <p>An executor that runs tasks in the caller's thread spares a thread switch; its listener
+     * must then not block, because it runs in the reader's.
+     */
+    @Override
+    public <Q, S> ClientCall<Q, S> newCall(MethodDescriptor<Q, S> method, CallOptions options) {
+        return new GrpcClientCall<>(this, method, options);
+    }
+
+    @Override
+    public String authority() {
+        return authority;
+    }
+
+    /** Writes what waits, so that a server gets to see the preface before the first call. */
+    public void flush() {
+        // The reader must not block, and what its callbacks send shares the write after them.
+        if (readerThread != Thread.currentThread()) {
+            writer.flush();
+        }
+    }
+
+    /** True while calls can be opened here. */
+    public boolean isUsable() {
+        return !draining && !closed.get() && writer.canOpenStreams();
+    }
+
+    /** Calls open now, with those that wait for a stream. */
+    public int openCalls() {
+        return calls.size();
+    }
+
+    // ---- the reader
+
+    /**
+     * Takes the next bytes from the server; any split will do.
+     *
+     * @return false when there is nothing more to read: the connection was closed
+     */
+    public boolean receive(byte[] bytes, int offset, int length) {
+        if (closed.get()) {
+            return false;
+        }
+        lastReadNanos = ticker.nanoTime();
+        readerThread = Thread.currentThread();
+        try {
+            frameReader.receive(bytes, offset, length);
+        } catch (Http2ConnectionException e) {
+            writer.queueUnlimitedControlFrame(Http2Frames.goAway(0, e.code, e.getMessage()));
+            writer.closeWhenDrained();
+            abort(
+                    Status.UNAVAILABLE.withDescription(
+                            "the server broke HTTP/2: " + e.code + ": " + e.getMessage()));
+        } finally {
+            readerThread = null;
+        }
+        return !closed.get();
+    }
+
+    /** The reader is about to wait: what its frames made us say is sent, by another thread. */
+    public void readComplete() {
+        writer.flushAsync();
+    }
+
+    /** The server has gone: every call fails with UNAVAILABLE. */
+    public void disconnected(String reason) {
+        abort(Status.UNAVAILABLE.withDescription(reason));
+    }
+
+    private boolean onFrame(int type, int flags, int stream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        if (headerAssembler.isInProgress()
+                && (type != Http2Frames.CONTINUATION || stream != headerAssembler.stream())) {
+            throw protocolError("header block interrupted by another frame");
+        }
+        if (!settingsSeen && type != Http2Frames.SETTINGS) {
+            throw protocolError("the first frame is not SETTINGS");
+        }
+        switch (type) {
+            case Http2Frames.DATA -> onData(flags, stream, payload, offset, length);
+            case Http2Frames.HEADERS -> onHeaders(flags, stream, payload, offset, length);
+            case Http2Frames.CONTINUATION -> onContinuation(flags, payload, offset, length);
+            case Http2Frames.RST_STREAM -> onRstStream(stream, payload, offset, length);
+            case Http2Frames.SETTINGS -> settings(flags, stream, payload, offset, length);
+            case Http2Frames.PUSH_PROMISE -> throw protocolError("PUSH_PROMISE, though disabled");
+            case Http2Frames.PING -> onPing(flags, stream, payload, offset, length);
+            case Http2Frames.GOAWAY -> goAway(stream, payload, offset, length);
+            case Http2Frames.WINDOW_UPDATE -> onWindowUpdate(stream, payload, offset, length);
+            default -> {
+                // PRIORITY is not for clients; RFC 9113 §5.5: unknown types are ignored.
+            }
+        }
+        return !closed.get();
+    }
+
+    private void onData(int flags, int stream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        if (stream == 0) {
+            throw protocolError("DATA on stream 0");
+        }
+        consumeConnectionWindow(length);
+        int start = offset;
+        int closeStatus = offset + length;
+        if ((flags & Http2Frames.FLAG_PADDED) != 0) {
+            start++;
+            closeStatus -= length == 0 ? 1 : payload[offset] & 255;
+            if (start > closeStatus) {
+                throw protocolError("padding longer than the frame");
+            }
+        }
+        GrpcClientCall<?, ?> call = streams.get(stream);
+        if (call != null) {
+            // Otherwise of a call that has been cancelled; the server may not know yet.
+            boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
+            call.onData(payload, start, closeStatus - start, length, endStream);
+        }
+    }
+
+    private void consumeConnectionWindow(int length) throws Http2ConnectionException {
+        receiveWindow -= length;
+        if (receiveWindow < 0) {
+            throw new Http2ConnectionException(
+                    Http2ErrorCode.FLOW_CONTROL_ERROR, "DATA over the connection's window");
+        }
+        unacknowledgedBytes += length;
+        if (unacknowledgedBytes >= settings.connectionWindowBytes() / WINDOW_UPDATE_DIVISOR) {
+            writer.queueControlFrame(Http2Frames.windowUpdate(0, unacknowledgedBytes));
+            receiveWindow += unacknowledgedBytes;
+            unacknowledgedBytes = 0;
+        }
+    }
+
+    private void onHeaders(int flags, int stream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        if (stream == 0) {
+            throw protocolError("HEADERS on stream 0");
+        }
+        int start = offset;
+        int closeStatus = offset + length;
+        if ((flags & Http2Frames.FLAG_PADDED) != 0) {
+            closeStatus -= length == 0 ? 1 : payload[start] & 255;
+            start++;
+        }
+        if ((flags & Http2Frames.FLAG_PRIORITY) != 0) {
+            start += 5;
+        }
+        if (start > closeStatus) {
+            throw protocolError("padding longer than the frame");
+        }
+        boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
+        if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
+            onHeaderBlock(stream, endStream, payload, start, closeStatus - start);
+        } else {
+            headerAssembler.begin(stream, endStream, payload, start, closeStatus - start);
+        }
+    }
+
+    private void onContinuation(int flags, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        if (!headerAssembler.isInProgress()) {
+            throw protocolError("CONTINUATION without HEADERS");
+        }
+        headerAssembler.add(payload, offset, length);
+        if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
+            int stream = headerAssembler.stream();
+            boolean endStream = headerAssembler.endStream();
+            byte[] block = headerAssembler.block();
+            int blockLength = headerAssembler.length();
+            headerAssembler.reset();
+            onHeaderBlock(stream, endStream, block, 0, blockLength);
+        }
+    }
+
+    private void onHeaderBlock(
+            int stream, boolean endStream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        // Decoded even when nobody wants it: the table must stay in step with the server's.
+        ReceivedHeaders headers = hpack.decode(payload, offset, length);
+        GrpcClientCall<?, ?> call = streams.get(stream);
+        if (call != null) {
+            call.onHeaders(headers, endStream);
+        }
+    }
+
+    private void onRstStream(int stream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        if (stream == 0 || length != 4) {
+            throw new Http2ConnectionException(
+                    Http2ErrorCode.FRAME_SIZE_ERROR, "malformed RST_STREAM");
+        }
+        GrpcClientCall<?, ?> call = streams.get(stream);
+        if (call != null) {
+            call.onReset(Http2Frames.getInt(payload, offset));
+        }
+    }
+
+    private void settings(int flags, int stream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        boolean ack = (flags & Http2Frames.FLAG_ACK) != 0;
+        if (stream != 0) {
+            throw protocolError("SETTINGS on a stream");
+        }
+        if (length % 6 != 0 || ack && length != 0) {
+            throw new Http2ConnectionException(
+                    Http2ErrorCode.FRAME_SIZE_ERROR, "malformed SETTINGS");
+        }
+        if (ack) {
+            if (!settingsSeen) {
+                throw protocolError("the first frame is not SETTINGS");
+            }
+            return;
+        }
+        writer.applySettings(payload, offset, length, this::applySetting);
+        if (!settingsSeen) {
+            settingsSeen = true;
+            listener.onEstablished();
+        }
+    }
+
+    private void applySetting(int id, int value) throws Http2ConnectionException {
+        switch (id) {
+            case Http2Frames.SETTING_INITIAL_WINDOW_SIZE -> {
+                if (value < 0) {
+                    throw new Http2ConnectionException(
+                            Http2ErrorCode.FLOW_CONTROL_ERROR, "initial window over 2^31-1");
+                }
+                writer.setInitialWindowSize(value, this::openStreams);
+            }
+            case Http2Frames.SETTING_MAX_FRAME_SIZE -> {
+                if (value < Http2Frames.DEFAULT_MAX_FRAME_BYTES || value > 0xff_ffff) {
+                    throw protocolError("SETTINGS_MAX_FRAME_SIZE " + value);
+                }
+                writer.setMaxFrameSize(value);
+            }
+            case Http2Frames.SETTING_MAX_CONCURRENT_STREAMS ->
+                    writer.setMaxConcurrentStreams(Integer.toUnsignedLong(value));
+            case Http2Frames.SETTING_HEADER_TABLE_SIZE -> writer.setHeaderTableSize(value);
+            default -> {
+                // Not for a client, or unknown.
+            }
+        }
+    }
+
+    private List<OutboundStream> openStreams() {
+        List<OutboundStream> open = new ArrayList<>(streams.size());
+        streams.values().forEach(call -> open.add(call.outboundStream()));
+        return open;
+    }
+
+    private void onPing(int flags, int stream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        if (stream != 0 || length != 8) {
+            throw new Http2ConnectionException(Http2ErrorCode.FRAME_SIZE_ERROR, "malformed PING");
+        }
+        if ((flags & Http2Frames.FLAG_ACK) == 0) {
+            long opaqueData =
+                    (long) Http2Frames.getInt(payload, offset) << 32
+                            | Http2Frames.getInt(payload, offset + 4) & 0xffff_ffffL;
+            writer.queueControlFrame(Http2Frames.ping(true, opaqueData));
+        }
+    }
+
+    /** The server takes no more calls; those after the named one it has not looked at. */
+    private void goAway(int stream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        if (stream != 0 || length < 8) {
+            throw new Http2ConnectionException(Http2ErrorCode.FRAME_SIZE_ERROR, "malformed GOAWAY");
+        }
+        int lastStreamId = Http2Frames.getInt(payload, offset) & 0x7fffffff;
+        int code = Http2Frames.getInt(payload, offset + 4);
+        String description =
+                "the server goes away: "
+                        + Http2ErrorCode.name(code)
+                        + ' '
+                        + new String(payload, offset + 8, length - 8, StandardCharsets.UTF_8);
+        goAway(description);
+        for (GrpcClientCall<?, ?> call : calls) {
+            int id = call.outboundStream().id;
+            if (id == 0 || id > lastStreamId) {
+                call.abort(NotProcessedException.status(description));
+            }
+        }
+        closeIfDrained();
+    }
+
+    private void goAway(String description) {
+        draining = true;
+        writer.disableNewStreams();
+        if (goingAway.compareAndSet(false, true)) {
+            closeStatus = Status.UNAVAILABLE.withDescription(description);
+            listener.onGoAway();
+        }
+    }
+
+    private void onWindowUpdate(int stream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        if (length != 4) {
+            throw new Http2ConnectionException(
+                    Http2ErrorCode.FRAME_SIZE_ERROR, "malformed WINDOW_UPDATE");
+        }
+        int increment = Http2Frames.getInt(payload, offset) & 0x7fffffff;
+        if (stream == 0) {
+            if (increment == 0) {
+                throw protocolError("WINDOW_UPDATE of 0");
+            }
+            writer.connectionWindowUpdate(increment);
+            return;
+        }
+        GrpcClientCall<?, ?> call = streams.get(stream);
+        if (call == null) {
+            return;
+        }
+        if (increment == 0 || !writer.streamWindowUpdate(call.outboundStream(), increment)) {
+            call.abort(Status.INTERNAL.withDescription("the server broke a stream's window"));
+        }
+    }
+
+    private static Http2ConnectionException protocolError(String message) {
+        return new Http2ConnectionException(Http2ErrorCode.PROTOCOL_ERROR, message);
+    }
+
+    // ---- what calls need
+
+    GrpcClientSettings settings() {
+        return settings;
+    }
+
+    boolean tls() {
+        return tls;
+    }
+
+    Http2Writer writer() {
+        return writer;
+    }
+
+    Executor executor() {
+        return executor;
+    }
+
+    Deadline.Ticker ticker() {
+        return ticker;
+    }
+
+    Future<?> schedule(Runnable task, long nanos) {
+        return timer.schedule(task, nanos, TimeUnit.NANOSECONDS);
+    }
+
+    MessageDeframer newDeframer(int maxMessageBytes, IntConsumer windowUpdate) {
+        return new MessageDeframer(
+                settings.streamWindowBytes(),
+                maxMessageBytes,
+                0,
+                bufferedBytes,
+                budget,
+                windowUpdate);
+    }
+
+    /**
+     * @return false when no call can be started here any more
+     */
+    boolean start(GrpcClientCall<?, ?> call, byte[] headers) {
+        calls.add(call);
+        if (!draining && writer.start(call.outboundStream(), headers) && !closed.get()) {
+            return true;
+        }
+        calls.remove(call);
+        return false;
+    }
+
+    /** Called with the lock of the outbound held. */
+    void onStreamOpened(GrpcClientCall<?, ?> call, int stream) {
+        streams.put(stream, call);
+    }
+
+    /** The call is over, for the server too. */
+    void onCallClosed(GrpcClientCall<?, ?> call) {
+        calls.remove(call);
+        if (call.outboundStream().id != 0) {
+            streams.remove(call.outboundStream().id);
+        }
+        if (draining) {
+            closeIfDrained();
+        }
+    }
+
+    /** Why a call cannot be started. */
+    Status unavailableStatus() {
+        return NotProcessedException.status(String.valueOf(closeStatus.getDescription()));
+    }
+
+    // ---- the end
+
+    private void closeIfDrained() {
+        if (draining && calls.isEmpty()) {
+            close(closeStatus);
+        }
+    }
+
+    /** Opens no new calls and closes when the last one has ended. */
+    public void shutdown() {
+        goAway("the client goes away");
+        closeIfDrained();
+    }
+
+    /** Ends at once: every call fails with this status. Harmless when repeated. */
+    public void shutdownNow(Status reason) {
+        draining = true;
+        failCalls(reason);
+        close(reason);
+    }
+
+    private void close(Status reason) {
+        if (closed.compareAndSet(false, true)) {
+            closeStatus = reason;
+            keepAlive.stop();
+            writer.queueUnlimitedControlFrame(Http2Frames.goAway(0, Http2ErrorCode.NO_ERROR, ""));
+            writer.closeWhenDrained();
+            // A server that reads no more must not keep the socket open.
+            schedule(sink::close, TimeUnit.SECONDS.toNanos(1));
+            listener.onClosed(reason);
+        }
+    }
+
+    private void abort(Status reason) {
+        if (!closed.compareAndSet(false, true)) {
+            return;
+        }
+        closeStatus = draining ? closeStatus : reason;
+        draining = true;
+        keepAlive.stop();
+        writer.shutDown(List.of());
+        failCalls(reason);
+        sink.close();
+        listener.onClosed(reason);
+    }
+
+    private void failCalls(Status reason) {
+        for (GrpcClientCall<?, ?> call : calls) {
+            call.abort(
+                    call.outboundStream().id == 0
+                            ? NotProcessedException.status(String.valueOf(reason.getDescription()))
+                            : reason);
+        }
+    }
+
+    private final class KeepAliveAdapter implements KeepAliveManager.Connection {
+        @Override
+        public long lastReadNanos() {
+            return lastReadNanos;
+        }
+
+        @Override
+        public boolean shouldPing() {
+            return settings.keepAliveWithoutCalls() || !calls.isEmpty();
+        }
+
+        @Override
+        public void sendKeepAlivePing() {
+            writer.queueUnlimitedControlFrame(Http2Frames.ping(false, KEEPALIVE_PING));
+            writer.flushAsync();
+        }
+
+        @Override
+        public void onKeepAliveTimeout() {
+            executor.execute(
+                    () -> disconnected("keepalive ping failed to receive ACK within timeout"));
+        }
+
+        @Override
+        public Future<?> schedule(Runnable task, long nanos) {
+            return GrpcClientConnection.this.schedule(task, nanos);
+        }
+    }
+}

@@ -1,0 +1,948 @@
+package io.quorate.api.http.grpc.server;
+
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Deadline;
+import io.grpc.Metadata;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.Status;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.HttpRequest;
+import io.quorate.api.http.grpc.GrpcHeaders;
+import io.quorate.api.http.grpc.MessageDeframer;
+import io.quorate.api.http.grpc.ReassemblyBudget;
+import io.quorate.api.http.hpack.HpackDecoder;
+import io.quorate.api.http.hpack.ReceivedHeaders;
+import io.quorate.api.http.http2.ByteSink;
+import io.quorate.api.http.http2.FloodGuard;
+import io.quorate.api.http.http2.Http2Writer;
+import io.quorate.api.http.http2.KeepAliveManager;
+import io.quorate.api.http.http2.OutboundStream;
+import io.quorate.api.http.http2.RecentStreams;
+import io.quorate.api.http.http2.frame.HeaderBlockAssembler;
+import io.quorate.api.http.http2.frame.Http2ConnectionException;
+import io.quorate.api.http.http2.frame.Http2ErrorCode;
+import io.quorate.api.http.http2.frame.Http2FrameReader;
+import io.quorate.api.http.http2.frame.Http2Frames;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The server's end of one HTTP/2 connection (RFC 9113), with gRPC and plain HTTP on it. It does no
+ * I/O: a reader thread puts bytes in with {@link #receive}, bytes come out at the {@link ByteSink}.
+ *
+ * <p>Threads: {@code receive}, {@code readComplete} and {@code disconnected} by the one reader
+ * thread, which is never blocked by a call, by a window or by the socket; {@code stop} and {@code
+ * abandon} by any.
+ */
+public final class GrpcServerConnection {
+    /** How many received bytes may lie between two WINDOW_UPDATEs, as a part of the window. */
+    private static final int WINDOW_UPDATE_DIVISOR = 4;
+
+    /** The least that an open stream is charged, in bytes; a longer header list is charged. */
+    private static final int MIN_STREAM_COST_BYTES = 1024;
+
+    /** A new initial window visits every open stream; this many count as one control frame. */
+    private static final int STREAMS_PER_CONTROL_FRAME = 256;
+
+    private static final int HEADER_TABLE_BYTES = 4096;
+    private static final int PRIORITY_BYTES = 5;
+    private static final long KEEPALIVE_PING = 0x716b_6565_7061_6c76L;
+    private static final long DRAIN_PING = 0x7164_7261_696e_696eL;
+
+    /** How long a client may take to answer the PING of a stop, and to take a GOAWAY. */
+    private static final long CLOSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private enum Phase {
+        SERVING,
+        /** GOAWAY with 2^31-1 was sent: the last requests under way still come in. */
+        DRAINING,
+        /** The final GOAWAY was sent: open calls end, nothing new begins. */
+        CLOSING,
+        CLOSED
+    }
+
+    private final GrpcServer server;
+    private final GrpcServerSettings settings;
+    private final ByteSink sink;
+    private final Attributes attributes;
+    private final HttpHandler httpHandler;
+    private final Http2Writer writer;
+    private final Http2FrameReader frameReader;
+    private final HpackDecoder hpack;
+    private final HeaderBlockAssembler headerAssembler;
+    private final KeepAliveEnforcer keepAliveEnforcer;
+    private final FloodGuard resetGuard;
+    private final FloodGuard controlFrameGuard;
+    private final ReassemblyBudget budget;
+    private final AtomicLong bufferedBytes = new AtomicLong();
+    private final AtomicLong streamCosts = new AtomicLong();
+    private final RecentStreams recentStreams = new RecentStreams();
+    private final ConcurrentHashMap<Integer, ServerStream> calls = new ConcurrentHashMap<>();
+    private final ConcurrentLinkedQueue<Runnable> deferred = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean sinkClosed = new AtomicBoolean();
+    private final KeepAliveManager keepAlive;
+    private final KeepAliveManager.Connection keepAliveAdapter =
+            new KeepAliveManager.Connection() {
+                @Override
+                public long lastReadNanos() {
+                    return lastReadNanos;
+                }
+
+                @Override
+                public boolean shouldPing() {
+                    return true;
+                }
+
+                @Override
+                public void sendKeepAlivePing() {
+                    writer.queueUnlimitedControlFrame(Http2Frames.ping(false, KEEPALIVE_PING));
+                    writer.flushAsync();
+                }
+
+                @Override
+                public void onKeepAliveTimeout() {
+                    abort();
+                }
+
+                @Override
+                public Future<?> schedule(Runnable task, long nanos) {
+                    return server.schedule(task, nanos);
+                }
+            };
+
+    private volatile Phase phase = Phase.SERVING;
+    private volatile int lastStreamId;
+    private volatile long lastReadNanos;
+    private boolean settingsSeen;
+
+    /** Whether the client has sent a plain request: browsers ping as they like. */
+    private boolean plainHttpSeen;
+
+    private int receiveWindow;
+    private int unacknowledgedBytes;
+
+    GrpcServerConnection(
+            GrpcServer server, ByteSink sink, Attributes attributes, HttpHandler httpHandler) {
+        this.server = server;
+        this.settings = server.settings();
+        this.sink = sink;
+        this.attributes = attributes;
+        this.httpHandler = httpHandler;
+        this.writer =
+                new Http2Writer(
+                        sink,
+                        server.executor(),
+                        blockLength -> server.traffic().sent((int) blockLength),
+                        settings.streamQueueBytes(),
+                        settings.outboundBufferBytes(),
+                        this::abort,
+                        this::startDeferred);
+        this.frameReader = new Http2FrameReader(Http2Frames.preface(), this::onFrame);
+        this.hpack = new HpackDecoder(HEADER_TABLE_BYTES, settings.maxHeaderListBytes());
+        this.headerAssembler =
+                new HeaderBlockAssembler(
+                        settings.maxHeaderListBytes() + Http2Frames.DEFAULT_MAX_FRAME_BYTES);
+        Deadline.Ticker ticker = server.ticker();
+        long interval = settings.floodInterval().toNanos();
+        this.keepAliveEnforcer = new KeepAliveEnforcer(settings, ticker);
+        this.resetGuard = new FloodGuard("resets", settings.maxResets(), interval, ticker);
+        this.controlFrameGuard =
+                new FloodGuard("control frames", settings.maxControlFrames(), interval, ticker);
+        this.budget =
+                new ReassemblyBudget(
+                        Math.max(settings.maxMessageBytes(), settings.inboundBufferBytes() / 4));
+        this.lastReadNanos = ticker.nanoTime();
+        this.receiveWindow = Http2Frames.DEFAULT_WINDOW_BYTES;
+        this.keepAlive =
+                new KeepAliveManager(
+                        keepAliveAdapter,
+                        ticker,
+                        settings.keepAliveInterval(),
+                        settings.keepAliveTimeout());
+        writer.queueUnlimitedControlFrame(initialSettings());
+        int extraWindow = settings.connectionWindowBytes() - Http2Frames.DEFAULT_WINDOW_BYTES;
+        if (extraWindow > 0) {
+            writer.queueUnlimitedControlFrame(Http2Frames.windowUpdate(0, extraWindow));
+            receiveWindow += extraWindow;
+        }
+        keepAlive.start();
+        writer.flush();
+    }
+
+    private byte[] initialSettings() {
+        List<Integer> entries = new ArrayList<>();
+        if (settings.maxConcurrentStreams() != GrpcServerSettings.UNLIMITED_STREAMS) {
+            entries.add(Http2Frames.SETTING_MAX_CONCURRENT_STREAMS);
+            entries.add((int) settings.maxConcurrentStreams());
+        }
+        entries.add(Http2Frames.SETTING_INITIAL_WINDOW_SIZE);
+        entries.add(settings.streamWindowBytes());
+        entries.add(Http2Frames.SETTING_MAX_HEADER_LIST_SIZE);
+        entries.add(settings.maxHeaderListBytes());
+        return Http2Frames.settings(entries.stream().mapToInt(Integer::intValue).toArray());
+    }
+
+    // ---- the reader
+
+    /**
+     * Takes the next bytes from the client; any split will do.
+     *
+     * @return false when the connection has ended and further bytes are ignored. The last frames,
+     *     such as GOAWAY, may not have been written yet: {@link #disconnected} drops them, so keep
+     *     reading until the sink is closed, which happens within 5 s
+     */
+    public boolean receive(byte[] bytes, int offset, int length) {
+        if (phase == Phase.CLOSED) {
+            return false;
+        }
+        lastReadNanos = server.ticker().nanoTime();
+        server.traffic().received(length);
+        try {
+            frameReader.receive(bytes, offset, length);
+        } catch (Http2ConnectionException e) {
+            fail(e);
+        }
+        return phase != Phase.CLOSED;
+    }
+
+    /** The reader is about to wait: what its frames made us say is sent, by another thread. */
+    public void readComplete() {
+        writer.flushAsync();
+    }
+
+    /** The client has gone: every call is cancelled. */
+    public void disconnected() {
+        abort();
+    }
+
+    /** Whether any request has come. */
+    public boolean hasReceivedRequest() {
+        return lastStreamId > 0;
+    }
+
+    private boolean onFrame(int type, int flags, int stream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        if (headerAssembler.isInProgress()
+                && (type != Http2Frames.CONTINUATION || stream != headerAssembler.stream())) {
+            throw protocolError("header block interrupted by another frame");
+        }
+        if (!settingsSeen && type != Http2Frames.SETTINGS) {
+            throw protocolError("the first frame is not SETTINGS");
+        }
+        switch (type) {
+            case Http2Frames.DATA -> onData(flags, stream, payload, offset, length);
+            case Http2Frames.HEADERS -> onHeaders(flags, stream, payload, offset, length);
+            case Http2Frames.CONTINUATION -> onContinuation(flags, payload, offset, length);
+            case Http2Frames.PRIORITY -> onPriority(stream, payload, offset, length);
+            case Http2Frames.RST_STREAM -> onRstStream(stream, length);
+            case Http2Frames.SETTINGS -> settings(flags, stream, payload, offset, length);
+            case Http2Frames.PUSH_PROMISE -> throw protocolError("PUSH_PROMISE from a client");
+            case Http2Frames.PING -> onPing(flags, stream, payload, offset, length);
+            case Http2Frames.GOAWAY -> onGoAway(stream, length);
+            case Http2Frames.WINDOW_UPDATE -> onWindowUpdate(stream, payload, offset, length);
+            default -> controlFrameGuard.recordEvent(); // RFC 9113 §5.5: unknown types are ignored
+        }
+        return phase != Phase.CLOSED;
+    }
+
+    private void onData(int flags, int stream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        requireNonIdleStream(stream, "DATA");
+        consumeConnectionWindow(length);
+        int start = offset;
+        int end = offset + length;
+        if ((flags & Http2Frames.FLAG_PADDED) != 0) {
+            start++;
+            end -= length == 0 ? 1 : payload[offset] & 255;
+            if (start > end) {
+                throw protocolError("padding longer than the frame");
+            }
+        }
+        boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
+        boolean maySend = recentStreams.state(stream) == RecentStreams.State.MAY_SEND;
+        if (endStream) recentStreams.ended(stream);
+        ServerStream call = calls.get(stream);
+        if (call == null) {
+            // The call was answered or reset already; the client may not know yet.
+            if (length == 0 || !maySend) controlFrameGuard.recordEvent();
+            if (!maySend) {
+                writer.queueControlFrame(
+                        Http2Frames.resetStream(stream, Http2ErrorCode.STREAM_CLOSED));
+            }
+            return;
+        }
+        if (call.outboundStream().remoteClosed) {
+            streamError(call, Http2ErrorCode.STREAM_CLOSED);
+            return;
+        }
+        if (!call.requestHeaders().acceptContent(end - start, endStream)) {
+            streamError(call, Http2ErrorCode.PROTOCOL_ERROR);
+            return;
+        }
+        if (start == end && !endStream) {
+            controlFrameGuard.recordEvent();
+        }
+        call.onData(payload, start, end - start, length, endStream);
+        if (bufferedBytes.get() > settings.inboundBufferBytes()) {
+            call.fail(
+                    Status.RESOURCE_EXHAUSTED.withDescription(
+                            "grpc: connection holds more than "
+                                    + settings.inboundBufferBytes()
+                                    + " bytes of unread requests"));
+        }
+    }
+
+    /** The window of the connection only bounds what is on the wire; see ConnectionSettings. */
+    private void consumeConnectionWindow(int length) throws Http2ConnectionException {
+        receiveWindow -= length;
+        if (receiveWindow < 0) {
+            throw new Http2ConnectionException(
+                    Http2ErrorCode.FLOW_CONTROL_ERROR, "DATA over the connection's window");
+        }
+        unacknowledgedBytes += length;
+        if (unacknowledgedBytes >= settings.connectionWindowBytes() / WINDOW_UPDATE_DIVISOR) {
+            writer.queueControlFrame(Http2Frames.windowUpdate(0, unacknowledgedBytes));
+            receiveWindow += unacknowledgedBytes;
+            unacknowledgedBytes = 0;
+        }
+    }
+
+    private void onHeaders(int flags, int stream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        if (stream == 0 || stream % 2 == 0) {
+            throw protocolError("HEADERS on stream " + stream);
+        }
+        int start = offset;
+        int end = offset + length;
+        if ((flags & Http2Frames.FLAG_PADDED) != 0) {
+            end -= length == 0 ? 1 : payload[start] & 255;
+            start++;
+        }
+        boolean prioritized = (flags & Http2Frames.FLAG_PRIORITY) != 0;
+        if (prioritized) {
+            start += PRIORITY_BYTES;
+        }
+        if (start > end) {
+            throw protocolError("padding longer than the frame");
+        }
+        if (prioritized) checkDependency(stream, payload, start - PRIORITY_BYTES);
+        boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
+        if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
+            onHeaderBlock(stream, endStream, payload, start, end - start);
+        } else {
+            headerAssembler.begin(stream, endStream, payload, start, end - start);
+        }
+    }
+
+    private void onContinuation(int flags, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        if (!headerAssembler.isInProgress()) {
+            throw protocolError("CONTINUATION without HEADERS");
+        }
+        headerAssembler.add(payload, offset, length);
+        if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
+            int stream = headerAssembler.stream();
+            boolean endStream = headerAssembler.endStream();
+            byte[] block = headerAssembler.block();
+            int blockLength = headerAssembler.length();
+            headerAssembler.reset();
+            onHeaderBlock(stream, endStream, block, 0, blockLength);
+        }
+    }
+
+    /** A whole header block: a request, or the trailers of one. */
+    private void onHeaderBlock(
+            int stream, boolean endStream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        ReceivedHeaders headers = hpack.decode(payload, offset, length);
+        if (stream <= lastStreamId) {
+            onTrailers(stream, endStream, headers);
+            return;
+        }
+        if (phase == Phase.CLOSING || phase == Phase.CLOSED) {
+            // After the GOAWAY that named the last stream; the client knows to go elsewhere.
+            return;
+        }
+        lastStreamId = stream;
+        recentStreams.opened(stream);
+        if (endStream) recentStreams.ended(stream);
+        onRequest(stream, endStream, headers);
+    }
+
+    private void onTrailers(int stream, boolean endStream, ReceivedHeaders trailers)
+            throws Http2ConnectionException {
+        RecentStreams.State state = recentStreams.state(stream);
+        if (endStream) recentStreams.ended(stream);
+        ServerStream call = calls.get(stream);
+        if (call == null) {
+            switch (state) {
+                case MAY_SEND -> controlFrameGuard.recordEvent();
+                case SKIPPED -> throw protocolError("stream " + stream + " after " + lastStreamId);
+                case ENDED ->
+                        throw new Http2ConnectionException(
+                                Http2ErrorCode.STREAM_CLOSED, "HEADERS on closed stream " + stream);
+            }
+        } else if (call.outboundStream().remoteClosed) {
+            streamError(call, Http2ErrorCode.STREAM_CLOSED);
+        } else if (!endStream
+                || trailers.isMalformedTrailers()
+                || !call.requestHeaders().acceptContent(0, true)) {
+            streamError(call, Http2ErrorCode.PROTOCOL_ERROR);
+        } else {
+            call.onRequestEnd();
+        }
+    }
+
+    private void onRequest(int stream, boolean endStream, ReceivedHeaders headers)
+            throws Http2ConnectionException {
+        if (headers.isTooLarge()) {
+            sendImmediateResponse(
+                    stream,
+                    endStream,
+                    GrpcHeaders.httpError(
+                            431,
+                            Status.INTERNAL.withDescription(
+                                    "header list larger than "
+                                            + settings.maxHeaderListBytes()
+                                            + " bytes")));
+        } else if (headers.isMalformedRequest() || !headers.acceptContent(0, endStream)) {
+            resetGuard.recordEvent();
+            writer.queueControlFrame(
+                    Http2Frames.resetStream(stream, Http2ErrorCode.PROTOCOL_ERROR));
+        } else if (!headers.hasGrpcContentType()) {
+            openHttpStream(stream, endStream, headers);
+        } else if (!headers.method().equals("POST")) {
+            sendImmediateResponse(
+                    stream,
+                    endStream,
+                    GrpcHeaders.httpError(
+                            405,
+                            Status.INTERNAL.withDescription(
+                                    "invalid gRPC request method \""
+                                            + truncate(headers.method())
+                                            + '"')));
+        } else {
+            openGrpcStream(stream, endStream, headers);
+        }
+    }
+
+    /** A request that is not gRPC. */
+    private void openHttpStream(int stream, boolean endStream, ReceivedHeaders headers)
+            throws Http2ConnectionException {
+        HttpRequest request = headers.toHttpRequest(attributes);
+        if (!httpHandler.canHandle(request)) {
+            sendImmediateResponse(
+                    stream,
+                    endStream,
+                    GrpcHeaders.httpError(
+                            415,
+                            Status.INTERNAL.withDescription(
+                                    "invalid gRPC request content-type \""
+                                            + truncate(headers.first("content-type"))
+                                            + '"')));
+            return;
+        }
+        if (isAtCapacity(headers)) {
+            refuseStream(stream);
+            return;
+        }
+        plainHttpSeen = true;
+        PlainHttpStream call = new PlainHttpStream(this, stream, headers, request);
+        register(call);
+        call.open(httpHandler);
+        if (endStream) {
+            call.onRequestEnd();
+        }
+    }
+
+    /** Whether the client has as many calls here as it may have, or has sent too much for them. */
+    private boolean isAtCapacity(ReceivedHeaders headers) {
+        return calls.size() >= settings.maxConcurrentStreams()
+                || bufferedBytes.get() + streamCosts.get() + cost(headers)
+                        > settings.inboundBufferBytes();
+    }
+
+    /** Uses the decoded size: a few bytes of HPACK can expand to a list of the maximum size. */
+    private static int cost(ReceivedHeaders headers) {
+        return Math.max(MIN_STREAM_COST_BYTES, headers.listBytes());
+    }
+
+    private void register(ServerStream call) {
+        streamCosts.addAndGet(cost(call.requestHeaders()));
+        calls.put(call.outboundStream().id, call);
+    }
+
+    /** Returns the stream, or null if it was not open. */
+    private ServerStream unregister(int stream) {
+        ServerStream call = calls.remove(stream);
+        if (call != null) streamCosts.addAndGet(-cost(call.requestHeaders()));
+        return call;
+    }
+
+    private void refuseStream(int stream) throws Http2ConnectionException {
+        resetGuard.recordEvent();
+        writer.queueControlFrame(Http2Frames.resetStream(stream, Http2ErrorCode.REFUSED_STREAM));
+    }
+
+    private void openGrpcStream(int stream, boolean endStream, ReceivedHeaders headers)
+            throws Http2ConnectionException {
+        if (isAtCapacity(headers)) {
+            refuseStream(stream);
+            return;
+        }
+        Optional<ServerMethodDefinition<?, ?>> method = server.methods().find(headers.path());
+        if (method.isEmpty()) {
+            sendImmediateResponse(
+                    stream,
+                    endStream,
+                    GrpcHeaders.trailers(
+                            server.methods().unimplementedStatus(truncate(headers.path())),
+                            new Metadata(),
+                            false));
+            return;
+        }
+        OptionalLong timeout;
+        try {
+            timeout = GrpcHeaders.parseTimeout(headers.first("grpc-timeout"));
+        } catch (IllegalArgumentException e) {
+            sendImmediateResponse(
+                    stream,
+                    endStream,
+                    GrpcHeaders.httpError(400, Status.INTERNAL.withDescription(e.getMessage())));
+            return;
+        }
+        startGrpcCall(stream, endStream, method.get(), headers, timeout);
+    }
+
+    private <Q, S> void startGrpcCall(
+            int stream,
+            boolean endStream,
+            ServerMethodDefinition<Q, S> method,
+            ReceivedHeaders headers,
+            OptionalLong timeout) {
+        Context.CancellableContext context =
+                timeout.isEmpty()
+                        ? Context.ROOT.withCancellation()
+                        : Context.ROOT.withDeadline(
+                                Deadline.after(
+                                        timeout.getAsLong(), TimeUnit.NANOSECONDS, server.ticker()),
+                                server.timer());
+        GrpcServerCall<Q, S> call = new GrpcServerCall<>(this, stream, method, headers, context);
+        register(call);
+        if (timeout.isPresent()) {
+            context.addListener(
+                    cancelled -> {
+                        if (cancelled.cancellationCause() instanceof TimeoutException) {
+                            call.onDeadline();
+                        }
+                    },
+                    server.executor());
+        }
+        if (endStream) {
+            call.onRequestEnd();
+        } else {
+            call.onRegistered();
+        }
+    }
+
+    /**
+     * Answers a request that no handler will see. It goes out as a control frame: a client that
+     * asks for thousands of these and reads none is a flood.
+     */
+    private void sendImmediateResponse(int stream, boolean endStream, byte[] fields)
+            throws Http2ConnectionException {
+        byte[] block = writer.withTableSizeUpdate(fields);
+        byte[] frame = new byte[Http2Frames.HEADER_BYTES + block.length];
+        int flags = Http2Frames.FLAG_END_HEADERS | Http2Frames.FLAG_END_STREAM;
+        Http2Frames.putHeader(frame, 0, block.length, Http2Frames.HEADERS, flags, stream);
+        System.arraycopy(block, 0, frame, Http2Frames.HEADER_BYTES, block.length);
+        writer.queueControlFrame(frame);
+        if (!endStream) {
+            writer.queueControlFrame(Http2Frames.resetStream(stream, Http2ErrorCode.NO_ERROR));
+        }
+    }
+
+    private void onPriority(int stream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        controlFrameGuard.recordEvent();
+        if (stream == 0) throw protocolError("PRIORITY on stream 0");
+        if (length != PRIORITY_BYTES) {
+            throw new Http2ConnectionException(
+                    Http2ErrorCode.FRAME_SIZE_ERROR, "malformed PRIORITY");
+        }
+        checkDependency(stream, payload, offset);
+    }
+
+    /** Priorities are ignored, but a stream must not depend on itself (RFC 7540 §5.3.1). */
+    private static void checkDependency(int stream, byte[] payload, int offset)
+            throws Http2ConnectionException {
+        if ((Http2Frames.getInt(payload, offset) & 0x7fffffff) == stream) {
+            throw protocolError("stream " + stream + " depends on itself");
+        }
+    }
+
+    private void onRstStream(int stream, int length) throws Http2ConnectionException {
+        if (length != 4) {
+            throw new Http2ConnectionException(
+                    Http2ErrorCode.FRAME_SIZE_ERROR, "malformed RST_STREAM");
+        }
+        requireNonIdleStream(stream, "RST_STREAM");
+        recentStreams.ended(stream);
+        ServerStream call = unregister(stream);
+        if (call == null) {
+            controlFrameGuard.recordEvent();
+            return;
+        }
+        // A watch that is cancelled after its events is no attack; a call that was never answered
+        // and is dropped at once, thousands of times, is (CVE-2023-44487).
+        if (!writer.hasResponded(call.outboundStream())) {
+            resetGuard.recordEvent();
+        }
+        call.cancel();
+        closeIfDone();
+    }
+
+    private void settings(int flags, int stream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        boolean ack = (flags & Http2Frames.FLAG_ACK) != 0;
+        if (stream != 0) {
+            throw protocolError("SETTINGS on a stream");
+        }
+        if (length % 6 != 0 || ack && length != 0) {
+            throw new Http2ConnectionException(
+                    Http2ErrorCode.FRAME_SIZE_ERROR, "malformed SETTINGS");
+        }
+        controlFrameGuard.recordEvent();
+        if (!settingsSeen && ack) {
+            throw protocolError("the first frame is not SETTINGS");
+        }
+        settingsSeen = true;
+        if (ack) {
+            return;
+        }
+        writer.applySettings(payload, offset, length, this::applySetting);
+    }
+
+    private void applySetting(int id, int value) throws Http2ConnectionException {
+        switch (id) {
+            case Http2Frames.SETTING_INITIAL_WINDOW_SIZE -> {
+                if (value < 0) {
+                    throw new Http2ConnectionException(
+                            Http2ErrorCode.FLOW_CONTROL_ERROR, "initial window over 2^31-1");
+                }
+                controlFrameGuard.recordEvents(1 + calls.size() / STREAMS_PER_CONTROL_FRAME);
+                writer.setInitialWindowSize(value, this::streams);
+            }
+            case Http2Frames.SETTING_MAX_FRAME_SIZE -> {
+                if (value < Http2Frames.DEFAULT_MAX_FRAME_BYTES || value > 0xff_ffff) {
+                    throw protocolError("SETTINGS_MAX_FRAME_SIZE " + value);
+                }
+                writer.setMaxFrameSize(value);
+            }
+            case Http2Frames.SETTING_ENABLE_PUSH -> {
+                if (value != 0 && value != 1) {
+                    throw protocolError("SETTINGS_ENABLE_PUSH " + value);
+                }
+            }
+            case Http2Frames.SETTING_HEADER_TABLE_SIZE -> writer.setHeaderTableSize(value);
+            default -> {
+                // Not for a server, or unknown.
+            }
+        }
+    }
+
+    private List<OutboundStream> streams() {
+        List<OutboundStream> open = new ArrayList<>(calls.size());
+        calls.values().forEach(call -> open.add(call.outboundStream()));
+        return open;
+    }
+
+    private void onPing(int flags, int stream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        if (stream != 0) throw protocolError("PING on a stream");
+        if (length != 8) {
+            throw new Http2ConnectionException(Http2ErrorCode.FRAME_SIZE_ERROR, "malformed PING");
+        }
+        long opaqueData =
+                (long) Http2Frames.getInt(payload, offset) << 32
+                        | Http2Frames.getInt(payload, offset + 4) & 0xffff_ffffL;
+        controlFrameGuard.recordEvent();
+        if ((flags & Http2Frames.FLAG_ACK) != 0) {
+            if (opaqueData == DRAIN_PING) {
+                server.executor().execute(this::sendFinalGoAway);
+            }
+            return;
+        }
+        if (!plainHttpSeen) {
+            if (writer.takeStreamFramesSent()) {
+                keepAliveEnforcer.resetStrikes();
+            }
+            keepAliveEnforcer.onPing(!calls.isEmpty());
+        }
+        writer.queueControlFrame(Http2Frames.ping(true, opaqueData));
+    }
+
+    /** The client goes away; the calls it still waits for are finished. */
+    private void onGoAway(int stream, int length) throws Http2ConnectionException {
+        if (stream != 0) throw protocolError("GOAWAY on a stream");
+        if (length < 8) {
+            throw new Http2ConnectionException(Http2ErrorCode.FRAME_SIZE_ERROR, "malformed GOAWAY");
+        }
+        controlFrameGuard.recordEvent();
+    }
+
+    private void onWindowUpdate(int stream, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        if (length != 4) {
+            throw new Http2ConnectionException(
+                    Http2ErrorCode.FRAME_SIZE_ERROR, "malformed WINDOW_UPDATE");
+        }
+        int increment = Http2Frames.getInt(payload, offset) & 0x7fffffff;
+        if (stream == 0) {
+            if (increment == 0) {
+                throw protocolError("WINDOW_UPDATE of 0");
+            }
+            writer.connectionWindowUpdate(increment);
+            return;
+        }
+        requireNonIdleStream(stream, "WINDOW_UPDATE");
+        ServerStream call = calls.get(stream);
+        if (call == null) {
+            return;
+        }
+        if (increment == 0) {
+            streamError(call, Http2ErrorCode.PROTOCOL_ERROR);
+        } else if (!writer.streamWindowUpdate(call.outboundStream(), increment)) {
+            streamError(call, Http2ErrorCode.FLOW_CONTROL_ERROR);
+        }
+    }
+
+    private void requireNonIdleStream(int stream, String frameType)
+            throws Http2ConnectionException {
+        if (stream == 0 || stream % 2 == 0 || stream > lastStreamId && phase != Phase.CLOSING) {
+            throw protocolError(frameType + " on idle stream " + stream);
+        }
+    }
+
+    /** We reset the stream through the client's fault; made often, that is an attack too. */
+    private void streamError(ServerStream call, Http2ErrorCode code)
+            throws Http2ConnectionException {
+        resetGuard.recordEvent();
+        unregister(call.outboundStream().id);
+        if (!writer.abort(call.outboundStream(), code)) {
+            // The response ended concurrently.
+            writer.queueControlFrame(Http2Frames.resetStream(call.outboundStream().id, code));
+        }
+        call.cancel();
+        closeIfDone();
+    }
+
+    /** For texts that go back: a client must not be able to make an answer outgrow a frame. */
+    private static String truncate(String text) {
+        return text.length() <= 256 ? text : text.substring(0, 256) + "...";
+    }
+
+    private static Http2ConnectionException protocolError(String message) {
+        return new Http2ConnectionException(Http2ErrorCode.PROTOCOL_ERROR, message);
+    }
+
+    // ---- what calls need
+
+    GrpcServer server() {
+        return server;
+    }
+
+    GrpcServerSettings settings() {
+        return settings;
+    }
+
+    Http2Writer writer() {
+        return writer;
+    }
+
+    Attributes attributes() {
+        return attributes;
+    }
+
+    MessageDeframer newDeframer(int stream, int requested) {
+        return new MessageDeframer(
+                settings.streamWindowBytes(),
+                settings.maxMessageBytes(),
+                requested,
+                bufferedBytes,
+                budget,
+                increment -> {
+                    // Any thread may free credit, and the client may send nothing until it arrives.
+                    writer.queueUnlimitedControlFrame(Http2Frames.windowUpdate(stream, increment));
+                    writer.flushAsync();
+                });
+    }
+
+    /** Counts request bytes that a call keeps, or lets go. */
+    void addBufferedBytes(int bytes) {
+        bufferedBytes.addAndGet(bytes);
+    }
+
+    /**
+     * Runs a call's turn.
+     *
+     * @param deferrable whether it has not begun: then it waits while too many answers wait for the
+     *     client
+     */
+    void dispatch(Runnable task, boolean deferrable) {
+        if (deferrable && writer.isOverloaded()) {
+            deferred.add(task);
+            if (writer.isOverloaded() || !deferred.remove(task)) {
+                return;
+            }
+        }
+        execute(task);
+    }
+
+    private void startDeferred() {
+        for (var task = deferred.poll(); task != null; task = deferred.poll()) {
+            execute(task);
+        }
+    }
+
+    private void execute(Runnable task) {
+        writer.taskStarted();
+        server.executor().execute(task);
+    }
+
+    /** The stream has ended. Called with the lock of the outbound held. */
+    void onStreamClosed(int stream) {
+        unregister(stream);
+        if (phase == Phase.CLOSING && calls.isEmpty()) {
+            server.executor().execute(this::closeIfDone);
+        }
+    }
+
+    // ---- the end
+
+    /** The peer broke the protocol, or we must not go on with it. */
+    private void fail(Http2ConnectionException e) {
+        closeWithGoAway(e.code, e.getMessage());
+    }
+
+    /** A last GOAWAY, then the connection is closed; all calls are cancelled. */
+    void closeWithGoAway(Http2ErrorCode code, String debugMessage) {
+        synchronized (this) {
+            if (phase == Phase.CLOSED) {
+                return;
+            }
+            phase = Phase.CLOSED;
+        }
+        cancelCalls();
+        writer.queueUnlimitedControlFrame(Http2Frames.goAway(lastStreamId, code, debugMessage));
+        writer.closeWhenDrained();
+        scheduleSinkClose();
+        keepAlive.stop();
+        server.onConnectionClosed(this);
+    }
+
+    /** Ends at once and silently: the socket is gone. Harmless when repeated. */
+    public void abort() {
+        synchronized (this) {
+            phase = Phase.CLOSED;
+        }
+        writer.shutDown(List.of());
+        cancelCalls();
+        keepAlive.stop();
+        closeSink();
+        server.onConnectionClosed(this);
+    }
+
+    private void cancelCalls() {
+        for (Integer stream : calls.keySet()) {
+            ServerStream call = unregister(stream);
+            if (call != null) {
+                call.cancel();
+            }
+        }
+        startDeferred();
+    }
+
+    private void scheduleSinkClose() {
+        server.schedule(this::closeSink, CLOSE_TIMEOUT_NANOS);
+    }
+
+    private void closeSink() {
+        if (sinkClosed.compareAndSet(false, true)) {
+            sink.close();
+        }
+    }
+
+    /**
+     * Begins a graceful stop: the client is told to open no more calls here, those it has opened go
+     * on. The connection closes when the last of them has ended; one without any closes at once.
+     *
+     * <p>In two steps (RFC 9113 §6.8): a GOAWAY that names no stream yet and a PING; when that is
+     * answered, or after 5 s, every request sent before has come in and the final GOAWAY names the
+     * last.
+     */
+    public void stop() {
+        if (!hasReceivedRequest()) {
+            closeWithGoAway(Http2ErrorCode.NO_ERROR, "stopping");
+            return;
+        }
+        synchronized (this) {
+            if (phase != Phase.SERVING) {
+                return;
+            }
+            phase = Phase.DRAINING;
+        }
+        writer.queueUnlimitedControlFrame(
+                Http2Frames.goAway(Http2Frames.MAX_STREAM_ID, Http2ErrorCode.NO_ERROR, "stopping"));
+        writer.queueUnlimitedControlFrame(Http2Frames.ping(false, DRAIN_PING));
+        writer.flushAsync();
+        server.schedule(this::sendFinalGoAway, CLOSE_TIMEOUT_NANOS);
+    }
+
+    private void sendFinalGoAway() {
+        synchronized (this) {
+            if (phase != Phase.DRAINING) {
+                return;
+            }
+            phase = Phase.CLOSING;
+        }
+        writer.queueUnlimitedControlFrame(
+                Http2Frames.goAway(lastStreamId, Http2ErrorCode.NO_ERROR, "stopping"));
+        writer.flushAsync();
+        closeIfDone();
+    }
+
+    private void closeIfDone() {
+        synchronized (this) {
+            if (phase != Phase.CLOSING || !calls.isEmpty()) {
+                return;
+            }
+            phase = Phase.CLOSED;
+        }
+        writer.closeWhenDrained();
+        scheduleSinkClose();
+        keepAlive.stop();
+        server.onConnectionClosed(this);
+    }
+
+    /** Calls open now. */
+    public int openCalls() {
+        return calls.size();
+    }
+
+    /** Request bytes held now for all calls. */
+    long bufferedBytes() {
+        return bufferedBytes.get();
+    }
+}

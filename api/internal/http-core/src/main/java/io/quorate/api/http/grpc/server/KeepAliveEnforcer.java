@@ -1,0 +1,56 @@
+package io.quorate.api.http.grpc.server;
+
+import io.grpc.Deadline;
+import io.quorate.api.http.http2.frame.Http2ConnectionException;
+import io.quorate.api.http.http2.frame.Http2ErrorCode;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Judges a client's PINGs as grpc does (gRFC A8, GS-06): one that comes sooner than allowed is a
+ * strike, the third strike ends the connection with {@code too_many_pings}. Without open calls one
+ * in two hours is allowed, unless the settings permit more. Sending HEADERS or DATA wipes the
+ * strikes: a client that measures a busy connection does no harm.
+ *
+ * <p>Not thread-safe: the reader thread.
+ */
+final class KeepAliveEnforcer {
+    private static final int MAX_STRIKES = 2;
+    private static final long MIN_IDLE_INTERVAL_NANOS = TimeUnit.HOURS.toNanos(2);
+
+    private final long minIntervalNanos;
+    private final boolean permitWithoutCalls;
+    private final Deadline.Ticker ticker;
+    private boolean pingSeen;
+    private long lastValidPingNanos;
+    private int strikes;
+
+    KeepAliveEnforcer(GrpcServerSettings settings, Deadline.Ticker ticker) {
+        this.minIntervalNanos = settings.permitKeepAliveTime().toNanos();
+        this.permitWithoutCalls = settings.permitKeepAliveWithoutCalls();
+        this.ticker = ticker;
+    }
+
+    /** We have sent HEADERS or DATA since the last PING. */
+    void resetStrikes() {
+        pingSeen = false;
+        strikes = 0;
+    }
+
+    /**
+     * @throws Http2ConnectionException ENHANCE_YOUR_CALM at the third strike
+     */
+    void onPing(boolean callsOpen) throws Http2ConnectionException {
+        long now = ticker.nanoTime();
+        long requiredIntervalNanos =
+                callsOpen || permitWithoutCalls ? minIntervalNanos : MIN_IDLE_INTERVAL_NANOS;
+        if (!pingSeen || now - lastValidPingNanos >= requiredIntervalNanos) {
+            pingSeen = true;
+            lastValidPingNanos = now;
+            return;
+        }
+        if (++strikes > MAX_STRIKES) {
+            throw new Http2ConnectionException(Http2ErrorCode.ENHANCE_YOUR_CALM, "too_many_pings");
+        }
+    }
+}

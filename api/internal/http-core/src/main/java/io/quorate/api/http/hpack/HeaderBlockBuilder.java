@@ -1,0 +1,92 @@
+package io.quorate.api.http.hpack;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/**
+ * Builds a header block of literal fields that are never added to the peer's table. Without encoder
+ * state, blocks of different streams can be built by their own threads and leave in any order; the
+ * few bytes more are small next to a message.
+ */
+public final class HeaderBlockBuilder {
+    private static final int STATUS_200_INDEXED = 0x88;
+    private static final int STATUS_NAME_INDEX = 8;
+    private static final int AUTHORITY_NAME_INDEX = 1;
+    private static final int PATH_NAME_INDEX = 4;
+    private static final int POST_INDEXED = 0x83;
+    private static final int SCHEME_HTTP_INDEXED = 0x86;
+    private static final int SCHEME_HTTPS_INDEXED = 0x87;
+
+    private byte[] bytes = new byte[96];
+    private int length;
+
+    /** Starts a response or a trailers-only answer. */
+    public HeaderBlockBuilder status(int status) {
+        if (status == 200) {
+            put(STATUS_200_INDEXED);
+        } else {
+            put(STATUS_NAME_INDEX);
+            putString(Integer.toString(status));
+        }
+        return this;
+    }
+
+    /** Starts a POST request. */
+    public HeaderBlockBuilder post(boolean tls, String authority, String path) {
+        put(POST_INDEXED);
+        put(tls ? SCHEME_HTTPS_INDEXED : SCHEME_HTTP_INDEXED);
+        put(AUTHORITY_NAME_INDEX);
+        putString(authority);
+        put(PATH_NAME_INDEX);
+        putString(path);
+        return this;
+    }
+
+    /** Adds a field; characters outside of ISO 8859-1 become '?'. */
+    public HeaderBlockBuilder add(String name, String value) {
+        put(0);
+        putString(name);
+        putString(value);
+        return this;
+    }
+
+    /** Adds an already built block. */
+    public HeaderBlockBuilder add(byte[] block) {
+        ensureCapacity(block.length);
+        System.arraycopy(block, 0, bytes, length, block.length);
+        length += block.length;
+        return this;
+    }
+
+    public byte[] build() {
+        return Arrays.copyOf(bytes, length);
+    }
+
+    private void putString(String text) {
+        byte[] encoded = text.getBytes(StandardCharsets.ISO_8859_1);
+        int count = encoded.length;
+        if (count < 127) {
+            put(count);
+        } else {
+            put(127);
+            int remaining = count - 127;
+            while (remaining >= 128) {
+                put(remaining & 127 | 128);
+                remaining >>= 7;
+            }
+            put(remaining);
+        }
+        add(encoded);
+    }
+
+    private void put(int b) {
+        ensureCapacity(1);
+        bytes[length++] = (byte) b;
+    }
+
+    private void ensureCapacity(int count) {
+        if (length + count > bytes.length) {
+            bytes = Arrays.copyOf(bytes, Math.max(bytes.length * 2, length + count));
+        }
+    }
+}

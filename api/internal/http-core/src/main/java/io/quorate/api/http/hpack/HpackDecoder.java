@@ -1,0 +1,148 @@
+package io.quorate.api.http.hpack;
+
+import io.quorate.api.http.http2.frame.Http2ConnectionException;
+import io.quorate.api.http.http2.frame.Http2ErrorCode;
+
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Decodes header blocks (RFC 7541) with a limit on the decoded list.
+ *
+ * <p>A block of 16 KiB can name a table entry of 4 KiB sixteen thousand times (an "HPACK bomb").
+ * Past the limit fields are still decoded, because the table must stay in step with the peer's, but
+ * no longer kept; the list comes back marked {@link ReceivedHeaders#tooLarge()}.
+ *
+ * <p>Not thread-safe: one reader thread.
+ */
+public final class HpackDecoder {
+    private static final int FIELD_OVERHEAD = 32;
+
+    private final HpackHeaderTable table;
+    private final int maxListBytes;
+    private byte[] scratch = new byte[256];
+
+    private byte[] block;
+    private int position;
+    private int end;
+
+    /**
+     * @param tableBytes dynamic table limit, as announced in SETTINGS_HEADER_TABLE_SIZE
+     * @param maxListBytes limit of a decoded list: names, values and 32 for each field
+     */
+    public HpackDecoder(int tableBytes, int maxListBytes) {
+        this.table = new HpackHeaderTable(tableBytes);
+        this.maxListBytes = maxListBytes;
+    }
+
+    /**
+     * Decodes one whole header block.
+     *
+     * @throws Http2ConnectionException COMPRESSION_ERROR; the connection cannot go on, the tables
+     *     differ
+     */
+    public ReceivedHeaders decode(byte[] bytes, int offset, int length)
+            throws Http2ConnectionException {
+        block = bytes;
+        position = offset;
+        end = offset + length;
+        ReceivedHeaders headers = new ReceivedHeaders();
+        long listBytes = 0;
+        boolean fieldSeen = false;
+        while (position < end) {
+            int firstByte = block[position] & 255;
+            if ((firstByte & 0xe0) == 0x20) {
+                if (fieldSeen) {
+                    throw malformed("table size update after a field");
+                }
+                table.resize(readInteger(5));
+                continue;
+            }
+            fieldSeen = true;
+            listBytes += decodeField(firstByte, headers, listBytes);
+        }
+        block = null;
+        return headers;
+    }
+
+    /** Decodes a field and returns its size in the list. */
+    private long decodeField(int firstByte, ReceivedHeaders headers, long listBytes)
+            throws Http2ConnectionException {
+        String name;
+        String value;
+        if ((firstByte & 0x80) != 0) {
+            long index = readInteger(7);
+            name = table.name(index);
+            value = table.value(index);
+        } else {
+            boolean indexed = (firstByte & 0x40) != 0;
+            long index = readInteger(indexed ? 6 : 4);
+            name = index == 0 ? readString() : table.name(index);
+            value = readString();
+            if (indexed) {
+                table.add(name, value);
+            }
+        }
+        long size = name.length() + value.length() + FIELD_OVERHEAD;
+        if (listBytes + size > maxListBytes) {
+            headers.markTooLarge();
+        } else {
+            headers.add(name, value);
+            headers.listBytes((int) (listBytes + size));
+        }
+        return size;
+    }
+
+    private long readInteger(int prefixBits) throws Http2ConnectionException {
+        int mask = (1 << prefixBits) - 1;
+        long value = readByte() & mask;
+        if (value < mask) {
+            return value;
+        }
+        for (int shift = 0; shift <= 28; shift += 7) {
+            int b = readByte();
+            value += (long) (b & 127) << shift;
+            if (b < 128) {
+                return value;
+            }
+        }
+        throw malformed("integer too large");
+    }
+
+    private String readString() throws Http2ConnectionException {
+        if (position >= end) {
+            throw malformed("cut short");
+        }
+        boolean huffman = (block[position] & 0x80) != 0;
+        long length = readInteger(7);
+        if (length > end - position) {
+            throw malformed("cut short");
+        }
+        int start = position;
+        position += (int) length;
+        if (!huffman) {
+            return new String(block, start, (int) length, StandardCharsets.ISO_8859_1);
+        }
+        int maxDecodedBytes = (int) length * 8 / 5 + 1;
+        if (scratch.length < maxDecodedBytes) {
+            scratch = new byte[maxDecodedBytes];
+        }
+        int decoded = HuffmanDecoder.decode(block, start, (int) length, scratch);
+        String text = new String(scratch, 0, decoded, StandardCharsets.ISO_8859_1);
+        if (scratch.length > 8192) {
+            scratch = new byte[256];
+        }
+        return text;
+    }
+
+    private int readByte() throws Http2ConnectionException {
+        if (position >= end) {
+            throw malformed("cut short");
+        }
+        return block[position++] & 255;
+    }
+
+    private static Http2ConnectionException malformed(String detail) {
+        return new Http2ConnectionException(
+                Http2ErrorCode.COMPRESSION_ERROR, "header block: " + detail);
+    }
+}

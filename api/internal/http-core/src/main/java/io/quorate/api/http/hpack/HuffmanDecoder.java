@@ -1,0 +1,119 @@
+package io.quorate.api.http.hpack;
+
+import io.quorate.api.http.http2.frame.Http2ConnectionException;
+import io.quorate.api.http.http2.frame.Http2ErrorCode;
+
+/**
+ * Decodes the Huffman code of HPACK (RFC 7541 §5.2, Appendix B).
+ *
+ * <p>The code is canonical: codes of one length are consecutive numbers in the order of their
+ * symbols, and go on from those of the next shorter length. So the lengths alone define it, and a
+ * symbol is found by comparing the next bits with the first code of each length.
+ */
+final class HuffmanDecoder {
+    private static final int EOS = 256;
+    private static final int MAX_CODE_BITS = 30;
+
+    /** Bits of the code of each symbol 0 to 255; the 257th is EOS. */
+    private static final byte[] CODE_LENGTHS = {
+        13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28,
+        28, 28, 28, 28, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 28,
+        6, 10, 10, 12, 13, 6, 8, 11, 10, 10, 8, 11, 8, 6, 6, 6,
+        5, 5, 5, 6, 6, 6, 6, 6, 6, 6, 7, 8, 15, 6, 12, 10,
+        13, 6, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7,
+        7, 7, 7, 7, 7, 7, 7, 7, 8, 7, 8, 13, 19, 13, 14, 6,
+        15, 5, 6, 5, 6, 5, 6, 6, 6, 5, 7, 7, 6, 6, 6, 5,
+        6, 7, 6, 5, 5, 6, 7, 7, 7, 7, 7, 15, 11, 14, 13, 28,
+        20, 22, 20, 20, 22, 22, 22, 23, 22, 23, 23, 23, 23, 23, 24, 23,
+        24, 24, 22, 23, 24, 23, 23, 23, 23, 21, 22, 23, 22, 23, 23, 24,
+        22, 21, 20, 22, 22, 23, 23, 21, 23, 22, 22, 24, 21, 22, 23, 23,
+        21, 21, 22, 21, 23, 22, 23, 23, 20, 22, 22, 22, 23, 22, 22, 23,
+        26, 26, 20, 19, 22, 23, 22, 25, 26, 26, 26, 27, 27, 26, 24, 25,
+        19, 21, 26, 27, 27, 26, 27, 24, 21, 21, 26, 26, 28, 27, 27, 27,
+        20, 24, 20, 21, 22, 21, 21, 23, 22, 22, 25, 25, 24, 24, 26, 23,
+        26, 27, 26, 26, 27, 27, 27, 27, 27, 28, 27, 27, 27, 27, 27, 26,
+        30
+    };
+
+    /** Symbols in the order of their codes. */
+    private static final short[] SYMBOLS = new short[CODE_LENGTHS.length];
+
+    /** Where the codes of a length start in {@link #SYMBOLS}. */
+    private static final int[] FIRST_SYMBOL = new int[MAX_CODE_BITS + 1];
+
+    /** One more than the last code of a length, left-aligned in 32 bits (as a long). */
+    private static final long[] LIMIT = new long[MAX_CODE_BITS + 1];
+
+    private static final int[] FIRST_CODE = new int[MAX_CODE_BITS + 1];
+
+    static {
+        int code = 0;
+        int nextSymbol = 0;
+        for (int length = 1; length <= MAX_CODE_BITS; length++) {
+            code <<= 1;
+            FIRST_CODE[length] = code;
+            FIRST_SYMBOL[length] = nextSymbol;
+            for (int symbol = 0; symbol < CODE_LENGTHS.length; symbol++) {
+                if (CODE_LENGTHS[symbol] == length) {
+                    SYMBOLS[nextSymbol++] = (short) symbol;
+                    code++;
+                }
+            }
+            LIMIT[length] = (long) code << 32 - length;
+        }
+    }
+
+    private HuffmanDecoder() {}
+
+    /**
+     * Decodes {@code length} bytes into {@code target}, which must have room for {@code 8 * length
+     * / 5}.
+     *
+     * @return the number of bytes decoded
+     * @throws Http2ConnectionException COMPRESSION_ERROR for an EOS symbol or padding that is not
+     *     the start of EOS or is longer than 7 bits (RFC 7541 §5.2)
+     */
+    static int decode(byte[] source, int offset, int length, byte[] target)
+            throws Http2ConnectionException {
+        long bits = 0;
+        int bitCount = 0;
+        int position = offset;
+        int end = offset + length;
+        int written = 0;
+        while (true) {
+            while (bitCount <= 32 && position < end) {
+                bits |= (source[position++] & 255L) << 56 - bitCount;
+                bitCount += 8;
+            }
+            if (bitCount < 5) {
+                break;
+            }
+            long window = bits >>> 32;
+            int codeBits = 5;
+            while (codeBits <= MAX_CODE_BITS && window >= LIMIT[codeBits]) {
+                codeBits++;
+            }
+            if (codeBits > bitCount || codeBits > MAX_CODE_BITS) {
+                break;
+            }
+            int code = (int) (window >>> 32 - codeBits);
+            int symbol = SYMBOLS[FIRST_SYMBOL[codeBits] + code - FIRST_CODE[codeBits]];
+            if (symbol == EOS) {
+                throw malformed();
+            }
+            target[written++] = (byte) symbol;
+            bits <<= codeBits;
+            bitCount -= codeBits;
+        }
+        boolean validPadding = bitCount < 8 && bits == (bitCount == 0 ? 0 : -1L << 64 - bitCount);
+        if (!validPadding) {
+            throw malformed();
+        }
+        return written;
+    }
+
+    private static Http2ConnectionException malformed() {
+        return new Http2ConnectionException(
+                Http2ErrorCode.COMPRESSION_ERROR, "malformed Huffman string");
+    }
+}

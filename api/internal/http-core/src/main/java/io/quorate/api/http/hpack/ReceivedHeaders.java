@@ -1,0 +1,227 @@
+package io.quorate.api.http.hpack;
+
+import io.grpc.Attributes;
+import io.quorate.api.http.HttpRequest;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A decoded header list, of a request, a response or trailers: pseudo headers apart, the rest in
+ * order. Born empty, filled by {@link HpackDecoder}, then read only, except that the reader thread
+ * counts the content against {@code content-length}.
+ */
+public final class ReceivedHeaders {
+    private static final int MAX_LENGTH_DIGITS = 18;
+
+    private String method = "";
+    private String scheme = "";
+    private String path = "";
+    private String authority = "";
+    private String status = "";
+    private final List<String> fields = new ArrayList<>(16);
+    private boolean regularSeen;
+    private boolean malformed;
+    private boolean tooLarge;
+    private boolean pseudoSeen;
+    private int listBytes;
+
+    /** Bytes that {@code content-length} announces and that have not arrived; -1 without it. */
+    private long remainingContentBytes = -1;
+
+    /** Takes one field, and notes when it breaks RFC 9113 §8.2 or §8.3. */
+    void add(String name, String value) {
+        if (name.isEmpty()) {
+            malformed = true;
+        } else if (name.charAt(0) == ':') {
+            addPseudo(name, value);
+        } else {
+            regularSeen = true;
+            malformed |=
+                    !isValidName(name) || isConnectionSpecific(name, value) || !isValidValue(value);
+            if (name.equals("content-length")) parseContentLength(value);
+            fields.add(name);
+            fields.add(value);
+        }
+    }
+
+    private void parseContentLength(String value) {
+        if (value.isEmpty()
+                || value.length() > MAX_LENGTH_DIGITS
+                || !value.chars().allMatch(c -> c >= '0' && c <= '9')) {
+            malformed = true;
+            return;
+        }
+        long length = Long.parseLong(value);
+        malformed |= remainingContentBytes >= 0 && remainingContentBytes != length;
+        remainingContentBytes = length;
+    }
+
+    /**
+     * Counts received content.
+     *
+     * @param last whether the content ends with these bytes
+     * @return false if that contradicts {@code content-length} (RFC 9113 §8.1.1)
+     */
+    public boolean acceptContent(int bytes, boolean last) {
+        if (remainingContentBytes < 0) return true;
+        if (last ? bytes != remainingContentBytes : bytes > remainingContentBytes) return false;
+        remainingContentBytes -= bytes;
+        return true;
+    }
+
+    /** The decoded size as SETTINGS_MAX_HEADER_LIST_SIZE counts it. */
+    public int listBytes() {
+        return listBytes;
+    }
+
+    void listBytes(int bytes) {
+        listBytes = bytes;
+    }
+
+    private void addPseudo(String name, String value) {
+        pseudoSeen = true;
+        malformed |= regularSeen || value.isEmpty() && !name.equals(":authority");
+        malformed |= !isValidPseudoValue(value);
+        switch (name) {
+            case ":method" -> method = requireUnique(method, value);
+            case ":scheme" -> scheme = requireUnique(scheme, value);
+            case ":path" -> path = requireUnique(path, value);
+            case ":authority" -> authority = requireUnique(authority, value);
+            case ":status" -> status = requireUnique(status, value);
+            default -> malformed = true;
+        }
+    }
+
+    private String requireUnique(String previous, String value) {
+        malformed |= !previous.isEmpty();
+        return value;
+    }
+
+    private static boolean isValidName(String name) {
+        for (int i = 0; i < name.length(); i++) {
+            char c = name.charAt(i);
+            if (c <= ' ' || c >= 0x7f || c >= 'A' && c <= 'Z' || c == ':') {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** These values may end up in an HTTP/1.1 request line, where white space is a delimiter. */
+    private static boolean isValidPseudoValue(String value) {
+        for (int i = 0; i < value.length(); i++) {
+            char c = value.charAt(i);
+            if (c <= ' ' || c == 0x7f) return false;
+        }
+        return true;
+    }
+
+    private static boolean isValidValue(String value) {
+        for (int i = 0; i < value.length(); i++) {
+            char c = value.charAt(i);
+            if (c == 0 || c == '\r' || c == '\n') {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static boolean isConnectionSpecific(String name, String value) {
+        return switch (name) {
+            case "connection", "proxy-connection", "keep-alive", "transfer-encoding", "upgrade" ->
+                    true;
+            case "te" -> !value.equals("trailers");
+            default -> false;
+        };
+    }
+
+    /** The list went over the limit; what is here is only its beginning. */
+    void markTooLarge() {
+        tooLarge = true;
+    }
+
+    public boolean isTooLarge() {
+        return tooLarge;
+    }
+
+    /** True when the request must be answered by a stream error PROTOCOL_ERROR. */
+    public boolean isMalformedRequest() {
+        return malformed
+                || method.isEmpty()
+                || path.isEmpty()
+                || scheme.isEmpty()
+                || !status.isEmpty();
+    }
+
+    /** True when these fields are not valid as the trailers of a request (RFC 9113 §8.1). */
+    public boolean isMalformedTrailers() {
+        return malformed || pseudoSeen;
+    }
+
+    /** True when this is neither the head of a response nor trailers. */
+    public boolean isMalformedResponse() {
+        return malformed || !method.isEmpty() || !path.isEmpty() || !scheme.isEmpty();
+    }
+
+    /** The {@code :status} of a response; empty in trailers. */
+    public String status() {
+        return status;
+    }
+
+    public String method() {
+        return method;
+    }
+
+    public String path() {
+        return path;
+    }
+
+    public String authority() {
+        return authority;
+    }
+
+    public int size() {
+        return fields.size() / 2;
+    }
+
+    public String name(int i) {
+        return fields.get(2 * i);
+    }
+
+    public String value(int i) {
+        return fields.get(2 * i + 1);
+    }
+
+    /** The first value of a header, or the empty string. */
+    public String first(String name) {
+        for (int i = 0; i < fields.size(); i += 2) {
+            if (fields.get(i).equals(name)) {
+                return fields.get(i + 1);
+            }
+        }
+        return "";
+    }
+
+    /** The head of a plain HTTP request, whose host may stand in a pseudo header. */
+    public HttpRequest toHttpRequest(Attributes attributes) {
+        List<String> withHost = fields;
+        if (!authority.isEmpty() && first("host").isEmpty()) {
+            withHost = new ArrayList<>(fields);
+            withHost.add("host");
+            withHost.add(authority);
+        }
+        return new HttpRequest(method, path, withHost, attributes);
+    }
+
+    public boolean hasGrpcContentType() {
+        String type = first("content-type");
+        if (!type.startsWith("application/grpc")) {
+            return false;
+        }
+        int prefixLength = "application/grpc".length();
+        return type.length() == prefixLength
+                || type.charAt(prefixLength) == '+'
+                || type.charAt(prefixLength) == ';';
+    }
+}

@@ -1,0 +1,47 @@
+package io.quorate.api.http.http2;
+
+import io.grpc.Deadline;
+import io.quorate.api.http.http2.frame.Http2ConnectionException;
+import io.quorate.api.http.http2.frame.Http2ErrorCode;
+
+/**
+ * Counts events that cost us work and the peer nothing, and says when there are too many in an
+ * interval. Not thread-safe: the reader thread.
+ */
+public final class FloodGuard {
+    private final String eventName;
+    private final int maxEvents;
+    private final long intervalNanos;
+    private final Deadline.Ticker ticker;
+    private long intervalStart;
+    private int count;
+
+    public FloodGuard(String eventName, int maxEvents, long intervalNanos, Deadline.Ticker ticker) {
+        this.eventName = eventName;
+        this.maxEvents = maxEvents;
+        this.intervalNanos = intervalNanos;
+        this.ticker = ticker;
+        this.intervalStart = ticker.nanoTime();
+    }
+
+    /**
+     * @throws Http2ConnectionException ENHANCE_YOUR_CALM above the limit
+     */
+    public void recordEvent() throws Http2ConnectionException {
+        recordEvents(1);
+    }
+
+    /** Counts one event that costs as much as {@code weight} ordinary ones. */
+    public void recordEvents(int weight) throws Http2ConnectionException {
+        long now = ticker.nanoTime();
+        if (now - intervalStart >= intervalNanos) {
+            intervalStart = now;
+            count = 0;
+        }
+        count += weight;
+        if (count > maxEvents) {
+            throw new Http2ConnectionException(
+                    Http2ErrorCode.ENHANCE_YOUR_CALM, "too many " + eventName);
+        }
+    }
+}

@@ -1,0 +1,50 @@
+package io.quorate.api.http.http2;
+
+/**
+ * Records, for the 256 highest stream identifiers of a connection, whether the client may still
+ * send. A frame that was in flight when the server closed a stream must be ignored, while a frame
+ * that follows the client's own END_STREAM or RST_STREAM is an error (RFC 9113 §5.1).
+ *
+ * <p>Not thread-safe: used by the reader thread only.
+ */
+public final class RecentStreams {
+    private static final int SLOTS = 256;
+
+    /** The client's side of a stream. */
+    public enum State {
+        /** The client may still send, or the stream is too old or too new to tell. */
+        MAY_SEND,
+        /** The client has sent END_STREAM or RST_STREAM. */
+        ENDED,
+        /** The client skipped the identifier, which closed it implicitly (RFC 9113 §5.1.1). */
+        SKIPPED
+    }
+
+    /** A stream's identifier, negated once the client has ended the stream. */
+    private final int[] slots = new int[SLOTS];
+
+    private int highest;
+
+    /** Records a new stream; identifiers are odd and increasing. */
+    public void opened(int stream) {
+        highest = stream;
+        slots[slot(stream)] = stream;
+    }
+
+    /** Records the client's END_STREAM or RST_STREAM. */
+    public void ended(int stream) {
+        if (slots[slot(stream)] == stream) slots[slot(stream)] = -stream;
+    }
+
+    public State state(int stream) {
+        int recorded = slots[slot(stream)];
+        if (recorded == stream || stream > highest || highest - stream >= 2 * SLOTS) {
+            return State.MAY_SEND;
+        }
+        return recorded == -stream ? State.ENDED : State.SKIPPED;
+    }
+
+    private static int slot(int stream) {
+        return stream / 2 % SLOTS;
+    }
+}

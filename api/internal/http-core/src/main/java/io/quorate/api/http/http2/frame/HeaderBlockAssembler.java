@@ -1,0 +1,73 @@
+package io.quorate.api.http.http2.frame;
+
+import java.util.Arrays;
+
+/**
+ * Joins HEADERS and CONTINUATION frames to one header block (RFC 9113 §6.10). Bounded in bytes and
+ * in fragments, so that neither a long block nor a stream of empty CONTINUATION frames
+ * ("CONTINUATION flood") costs more than one block. Not thread-safe: the reader thread.
+ */
+public final class HeaderBlockAssembler {
+    /** A list of the largest size in frames of 16 KiB needs few; senders do not make tiny ones. */
+    private static final int MAX_FRAGMENTS = 64;
+
+    private final int maxBytes;
+    private byte[] block = new byte[0];
+    private int length;
+    private int fragments;
+    private int stream;
+    private boolean endStream;
+
+    public HeaderBlockAssembler(int maxBytes) {
+        this.maxBytes = maxBytes;
+    }
+
+    /** True between a HEADERS without END_HEADERS and the frame that has it. */
+    public boolean isInProgress() {
+        return stream != 0;
+    }
+
+    public int stream() {
+        return stream;
+    }
+
+    public boolean endStream() {
+        return endStream;
+    }
+
+    public byte[] block() {
+        return block;
+    }
+
+    public int length() {
+        return length;
+    }
+
+    public void begin(int streamId, boolean isEndStream, byte[] source, int offset, int count)
+            throws Http2ConnectionException {
+        stream = streamId;
+        endStream = isEndStream;
+        length = 0;
+        fragments = 0;
+        add(source, offset, count);
+    }
+
+    public void add(byte[] source, int offset, int count) throws Http2ConnectionException {
+        if (++fragments > MAX_FRAGMENTS || length + count > maxBytes) {
+            throw new Http2ConnectionException(
+                    Http2ErrorCode.ENHANCE_YOUR_CALM, "header block too large");
+        }
+        if (block.length < length + count) {
+            block = Arrays.copyOf(block, Math.max(block.length * 2, length + count));
+        }
+        System.arraycopy(source, offset, block, length, count);
+        length += count;
+    }
+
+    /** The block has been decoded. */
+    public void reset() {
+        stream = 0;
+        block = new byte[0];
+        length = 0;
+    }
+}

@@ -1,0 +1,134 @@
+package io.quorate.api.http.http2.frame;
+
+/**
+ * Cuts a byte stream into frames. Bytes may arrive in any split; whole frames are handed on
+ * straight from the caller's array, only a frame cut by the end of an array is copied. Not
+ * thread-safe: one reader thread.
+ *
+ * <p>Holds at most one frame: 9 + 16 384 bytes.
+ */
+public final class Http2FrameReader {
+    /** Takes frames; the payload array is the reader's, valid during the call only. */
+    public interface Handler {
+        /**
+         * One frame, payload {@code [offset, offset + length)}.
+         *
+         * @return false to stop reading: the rest of the bytes is not looked at
+         */
+        boolean onFrame(int type, int flags, int stream, byte[] payload, int offset, int length)
+                throws Http2ConnectionException;
+    }
+
+    private final Handler handler;
+    private final byte[] preface;
+    private int prefaceBytesRead;
+    private byte[] partialFrame = new byte[Http2Frames.HEADER_BYTES];
+    private int partialBytes;
+    private boolean stopped;
+
+    /**
+     * @param preface bytes that must come before the first frame; may be empty
+     */
+    public Http2FrameReader(byte[] preface, Handler handler) {
+        this.preface = preface;
+        this.handler = handler;
+    }
+
+    /**
+     * Takes the next bytes.
+     *
+     * @throws Http2ConnectionException PROTOCOL_ERROR for a wrong preface, FRAME_SIZE_ERROR for a
+     *     frame over 16 384 bytes, or what the handler throws
+     */
+    public void receive(byte[] bytes, int offset, int length) throws Http2ConnectionException {
+        int end = offset + length;
+        int position = skipPreface(bytes, offset, end);
+        if (partialBytes > 0) {
+            position = completePartialFrame(bytes, position, end);
+        }
+        while (!stopped && end - position >= Http2Frames.HEADER_BYTES) {
+            int frameBytes = frameBytes(bytes, position);
+            if (end - position < frameBytes) {
+                break;
+            }
+            deliver(bytes, position, frameBytes);
+            position += frameBytes;
+        }
+        if (!stopped && position < end) {
+            bufferPartial(bytes, position, end - position);
+        }
+    }
+
+    /** True when the handler asked to stop. */
+    boolean isStopped() {
+        return stopped;
+    }
+
+    private int skipPreface(byte[] bytes, int position, int end) throws Http2ConnectionException {
+        while (prefaceBytesRead < preface.length && position < end) {
+            if (bytes[position++] != preface[prefaceBytesRead++]) {
+                throw new Http2ConnectionException(
+                        Http2ErrorCode.PROTOCOL_ERROR, "not an HTTP/2 connection preface");
+            }
+        }
+        return position;
+    }
+
+    private int completePartialFrame(byte[] bytes, int position, int end)
+            throws Http2ConnectionException {
+        int cursor = position;
+        if (partialBytes < Http2Frames.HEADER_BYTES) {
+            int count = Math.min(Http2Frames.HEADER_BYTES - partialBytes, end - cursor);
+            bufferPartial(bytes, cursor, count);
+            cursor += count;
+            if (partialBytes < Http2Frames.HEADER_BYTES) {
+                return cursor;
+            }
+        }
+        int frameBytes = frameBytes(partialFrame, 0);
+        int count = Math.min(frameBytes - partialBytes, end - cursor);
+        bufferPartial(bytes, cursor, count);
+        if (partialBytes == frameBytes) {
+            partialBytes = 0;
+            deliver(partialFrame, 0, frameBytes);
+        }
+        return cursor + count;
+    }
+
+    private void bufferPartial(byte[] bytes, int position, int length) {
+        if (partialFrame.length < partialBytes + length) {
+            // Either a header or a whole frame: two sizes, so the array is not grown byte by byte.
+            byte[] larger =
+                    new byte[Http2Frames.HEADER_BYTES + Http2Frames.DEFAULT_MAX_FRAME_BYTES];
+            System.arraycopy(partialFrame, 0, larger, 0, partialBytes);
+            partialFrame = larger;
+        }
+        System.arraycopy(bytes, position, partialFrame, partialBytes, length);
+        partialBytes += length;
+    }
+
+    private static int frameBytes(byte[] bytes, int position) throws Http2ConnectionException {
+        int length = Http2Frames.getLength(bytes, position);
+        if (length > Http2Frames.DEFAULT_MAX_FRAME_BYTES) {
+            throw new Http2ConnectionException(
+                    Http2ErrorCode.FRAME_SIZE_ERROR,
+                    "frame of "
+                            + length
+                            + " bytes, at most "
+                            + Http2Frames.DEFAULT_MAX_FRAME_BYTES);
+        }
+        return Http2Frames.HEADER_BYTES + length;
+    }
+
+    private void deliver(byte[] bytes, int position, int frameBytes)
+            throws Http2ConnectionException {
+        stopped =
+                !handler.onFrame(
+                        bytes[position + 3] & 255,
+                        bytes[position + 4] & 255,
+                        Http2Frames.getInt(bytes, position + 5) & 0x7fffffff,
+                        bytes,
+                        position + Http2Frames.HEADER_BYTES,
+                        frameBytes - Http2Frames.HEADER_BYTES);
+    }
+}

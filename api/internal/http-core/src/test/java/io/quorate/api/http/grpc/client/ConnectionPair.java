@@ -1,0 +1,190 @@
+package io.quorate.api.http.grpc.client;
+
+import io.grpc.Attributes;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.quorate.api.http.grpc.server.GrpcServer;
+import io.quorate.api.http.grpc.server.GrpcServerConnection;
+import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.api.http.grpc.server.ManualScheduler;
+import io.quorate.api.http.grpc.server.TrafficListener;
+import io.quorate.api.http.http2.ByteSink;
+
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Our client's and our server's end of one connection, joined by two arrays. Nothing moves before
+ * {@link #run}, which carries the bytes over in pieces of random size and runs the tasks of both
+ * sides, in the test's thread, until nothing is left to do.
+ */
+public final class ConnectionPair {
+    final ManualScheduler scheduler = new ManualScheduler();
+    final GrpcServer server;
+    final GrpcServerConnection serverConnection;
+    final GrpcClientConnection clientConnection;
+    final Pipe toServer = new Pipe();
+    final Pipe toClient = new Pipe();
+    final List<String> events = new ArrayList<>();
+    private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+    private final Random random;
+
+    ConnectionPair(
+            long seed,
+            GrpcServerSettings serverSettings,
+            GrpcClientSettings clientSettings,
+            ServerServiceDefinition... services) {
+        random = new Random(seed);
+        server =
+                new GrpcServer(
+                        List.of(services),
+                        serverSettings,
+                        tasks::add,
+                        scheduler,
+                        scheduler.ticker(),
+                        TrafficListener.NONE);
+        serverConnection = server.open(toClient, Attributes.EMPTY);
+        clientConnection =
+                new GrpcClientConnection(
+                        toServer,
+                        clientSettings,
+                        "test:1",
+                        false,
+                        tasks::add,
+                        scheduler,
+                        scheduler.ticker(),
+                        new GrpcClientConnection.Listener() {
+                            @Override
+                            public void onEstablished() {
+                                events.add("established");
+                            }
+
+                            @Override
+                            public void onGoAway() {
+                                events.add("goingAway");
+                            }
+
+                            @Override
+                            public void onClosed(Status reason) {
+                                events.add("closed " + reason.getCode());
+                            }
+                        });
+    }
+
+    /** Bytes one side has written and the other has not read. */
+    public static final class Pipe implements ByteSink {
+        private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        int writes;
+        boolean closed;
+
+        @Override
+        public void write(byte[] source, int offset, int length) {
+            writes++;
+            bytes.write(source, offset, length);
+        }
+
+        @Override
+        public void close() {
+            closed = true;
+        }
+
+        byte[] take() {
+            byte[] content = bytes.toByteArray();
+            bytes.reset();
+            return content;
+        }
+    }
+
+    void run() {
+        while (true) {
+            byte[] clientBytes = toServer.take();
+            byte[] serverBytes = toClient.take();
+            if (clientBytes.length == 0 && serverBytes.length == 0 && tasks.isEmpty()) {
+                return;
+            }
+            for (int position = 0; position < clientBytes.length; ) {
+                int count = Math.min(clientBytes.length - position, 1 + random.nextInt(5_000));
+                serverConnection.receive(clientBytes, position, count);
+                position += count;
+            }
+            serverConnection.readComplete();
+            for (int position = 0; position < serverBytes.length; ) {
+                int count = Math.min(serverBytes.length - position, 1 + random.nextInt(5_000));
+                clientConnection.receive(serverBytes, position, count);
+                position += count;
+            }
+            clientConnection.readComplete();
+            for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+                task.run();
+            }
+        }
+    }
+
+    void advanceTime(long amount, TimeUnit unit) {
+        scheduler.advanceTime(amount, unit);
+        run();
+    }
+
+    RecordingCall call(
+            MethodDescriptor<byte[], byte[]> method, CallOptions options, Metadata metadata) {
+        return new RecordingCall(clientConnection.newCall(method, options), metadata);
+    }
+
+    RecordingCall call(MethodDescriptor<byte[], byte[]> method) {
+        return call(method, CallOptions.DEFAULT, new Metadata());
+    }
+
+    /** A call and what its listener was told. */
+    public static final class RecordingCall extends ClientCall.Listener<byte[]> {
+        final ClientCall<byte[], byte[]> call;
+        final List<byte[]> messages = new ArrayList<>();
+        Metadata headers;
+        Metadata trailers;
+        public Status status;
+        int readyCount;
+
+        public RecordingCall(ClientCall<byte[], byte[]> call, Metadata metadata) {
+            this.call = call;
+            call.start(this, metadata);
+        }
+
+        public RecordingCall unary(byte[] request) {
+            call.request(2);
+            call.sendMessage(request);
+            call.halfClose();
+            return this;
+        }
+
+        @Override
+        public void onHeaders(Metadata received) {
+            headers = received;
+        }
+
+        @Override
+        public void onMessage(byte[] message) {
+            messages.add(message);
+        }
+
+        @Override
+        public void onClose(Status finalStatus, Metadata received) {
+            if (status != null) {
+                throw new AssertionError("closed twice: " + status + ", " + finalStatus);
+            }
+            status = finalStatus;
+            trailers = received;
+        }
+
+        @Override
+        public void onReady() {
+            readyCount++;
+        }
+    }
+}

@@ -1,0 +1,513 @@
+package io.quorate.api.http.grpc.client;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.CallOptions;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.quorate.api.http.grpc.GrpcHeaders;
+import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.api.http.grpc.server.TestService;
+import io.quorate.api.http.http2.frame.Http2Frames;
+
+import org.junit.jupiter.api.Test;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+
+/** Our client against our server, without sockets or threads. Replay with -Dseed=N. */
+final class GrpcClientConnectionTest {
+    private static final MethodDescriptor<byte[], byte[]> ECHO =
+            TestService.method("Echo", MethodDescriptor.MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> STREAM =
+            TestService.method("Stream", MethodDescriptor.MethodType.BIDI_STREAMING);
+    private static final MethodDescriptor<byte[], byte[]> FAIL =
+            TestService.method("Fail", MethodDescriptor.MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> UNKNOWN_METHOD =
+            TestService.method("Nowhere", MethodDescriptor.MethodType.UNARY);
+    private static final Metadata.Key<String> TEXT =
+            Metadata.Key.of("k", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<byte[]> BINARY =
+            Metadata.Key.of("k-bin", Metadata.BINARY_BYTE_MARSHALLER);
+
+    private final long seed = Long.getLong("seed", System.nanoTime());
+    private final TestService service = new TestService();
+
+    GrpcClientConnectionTest() {
+        System.out.println("seed " + seed);
+    }
+
+    private ConnectionPair pair() {
+        return pair(GrpcServerSettings.DEFAULTS, GrpcClientSettings.DEFAULTS);
+    }
+
+    private ConnectionPair pair(GrpcServerSettings server, GrpcClientSettings client) {
+        return new ConnectionPair(seed, server, client, service.definition(), failingService());
+    }
+
+    private static ServerServiceDefinition failingService() {
+        return ServerServiceDefinition.builder("t.F")
+                .addMethod(
+                        MethodDescriptor.<byte[], byte[]>newBuilder()
+                                .setFullMethodName("t.F/Fail")
+                                .setType(MethodDescriptor.MethodType.UNARY)
+                                .setRequestMarshaller(FAIL.getRequestMarshaller())
+                                .setResponseMarshaller(FAIL.getResponseMarshaller())
+                                .build(),
+                        (call, headers) -> fail(call, headers))
+                .build();
+    }
+
+    /** Sends the request's metadata back with a status whose text needs encoding. */
+    private static ServerCall.Listener<byte[]> fail(
+            ServerCall<byte[], byte[]> call, Metadata headers) {
+        Metadata trailers = new Metadata();
+        trailers.put(TEXT, headers.get(TEXT));
+        trailers.put(BINARY, headers.get(BINARY));
+        call.close(Status.NOT_FOUND.withDescription("\u00e9t\u00e9 100% \n two"), trailers);
+        return new ServerCall.Listener<>() {};
+    }
+
+    private static byte[] bytes(int size) {
+        byte[] bytes = new byte[size];
+        new Random(size).nextBytes(bytes);
+        return bytes;
+    }
+
+    @Test
+    void firstCallIsSentInOneWriteWithPreface() {
+        var pair = pair();
+        var call = pair.call(ECHO).unary(bytes(100));
+        assertEquals(1, pair.toServer.writes);
+        pair.run();
+        assertTrue(call.status.isOk(), () -> call.status.toString());
+        assertArrayEquals(bytes(100), call.messages.getFirst());
+        assertEquals(List.of("established"), pair.events);
+        assertEquals(0, pair.clientConnection.openCalls());
+    }
+
+    @Test
+    void emptyAndLargeMessagesRoundTrip() {
+        var settings = GrpcServerSettings.DEFAULTS.withMaxMessageBytes(8 << 20);
+        var client = GrpcClientSettings.DEFAULTS.withMaxMessageBytes(Integer.MAX_VALUE, 8 << 20);
+        var pair = pair(settings, client);
+        for (int size : new int[] {0, 1, 65_535, 65_536, 300_000, 5 << 20}) {
+            var call = pair.call(ECHO);
+            // More than a window would block: this thread also carries the bytes.
+            call.call.request(2);
+            call.call.sendMessage(bytes(size));
+            call.call.halfClose();
+            pair.run();
+            assertTrue(call.status.isOk(), () -> size + ": " + call.status);
+            assertArrayEquals(bytes(size), call.messages.getFirst());
+        }
+    }
+
+    @Test
+    void manyCallsShareTheConnection() {
+        var pair = pair();
+        List<ConnectionPair.RecordingCall> calls = new ArrayList<>();
+        for (int i = 0; i < 500; i++) {
+            calls.add(pair.call(ECHO).unary(bytes(i * 40)));
+        }
+        pair.run();
+        for (int i = 0; i < calls.size(); i++) {
+            assertTrue(calls.get(i).status.isOk());
+            assertArrayEquals(bytes(i * 40), calls.get(i).messages.getFirst());
+        }
+    }
+
+    @Test
+    void callsBeyondStreamLimitAreQueued() {
+        var pair =
+                pair(
+                        GrpcServerSettings.DEFAULTS.withMaxConcurrentStreams(2),
+                        GrpcClientSettings.DEFAULTS);
+        pair.clientConnection.flush();
+        pair.run();
+        var first = pair.call(STREAM);
+        var second = pair.call(STREAM);
+        var third = pair.call(ECHO).unary(bytes(10));
+        pair.run();
+        assertNull(third.status);
+        first.call.cancel("enough", null);
+        pair.run();
+        assertEquals(Status.Code.CANCELLED, first.status.getCode());
+        assertTrue(third.status.isOk(), () -> third.status.toString());
+        assertNull(second.status);
+    }
+
+    @Test
+    void callRefusedBeforeSettingsIsMarkedNotProcessed() {
+        var pair =
+                pair(
+                        GrpcServerSettings.DEFAULTS.withMaxConcurrentStreams(1),
+                        GrpcClientSettings.DEFAULTS);
+        pair.call(STREAM);
+        var second = pair.call(ECHO).unary(bytes(10));
+        pair.run();
+        assertEquals(Status.Code.UNAVAILABLE, second.status.getCode());
+        assertTrue(NotProcessedException.isCauseOf(second.status));
+    }
+
+    @Test
+    void statusDescriptionAndTrailersArrive() {
+        var pair = pair();
+        Metadata metadata = new Metadata();
+        metadata.put(TEXT, "value");
+        metadata.put(BINARY, new byte[] {0, 1, (byte) 0xff});
+        var method =
+                FAIL.toBuilder(FAIL.getRequestMarshaller(), FAIL.getResponseMarshaller())
+                        .setFullMethodName("t.F/Fail")
+                        .build();
+        var call = pair.call(method, CallOptions.DEFAULT, metadata).unary(bytes(3));
+        pair.run();
+        assertEquals(Status.Code.NOT_FOUND, call.status.getCode());
+        assertEquals("\u00e9t\u00e9 100% \n two", call.status.getDescription());
+        assertEquals("value", call.trailers.get(TEXT));
+        assertArrayEquals(new byte[] {0, 1, (byte) 0xff}, call.trailers.get(BINARY));
+        assertTrue(call.messages.isEmpty());
+    }
+
+    @Test
+    void unknownMethodIsUnimplemented() {
+        var pair = pair();
+        var call = pair.call(UNKNOWN_METHOD).unary(bytes(3));
+        pair.run();
+        assertEquals(Status.Code.UNIMPLEMENTED, call.status.getCode());
+    }
+
+    @Test
+    void bidiStreamExchangesMessagesUntilClosed() {
+        var pair = pair();
+        var call = pair.call(STREAM);
+        call.call.request(10);
+        pair.run();
+        service.call.request(10);
+        service.call.sendHeaders(new Metadata());
+        for (int i = 1; i <= 3; i++) {
+            call.call.sendMessage(bytes(i));
+            service.call.sendMessage(bytes(100 + i));
+            pair.run();
+        }
+        call.call.halfClose();
+        pair.run();
+        service.call.close(Status.OK, new Metadata());
+        pair.run();
+        assertTrue(call.status.isOk());
+        assertEquals(3, call.messages.size());
+        assertEquals(
+                List.of(
+                        "start",
+                        "ready",
+                        "message 1",
+                        "message 2",
+                        "message 3",
+                        "halfClose",
+                        "complete"),
+                service.events);
+    }
+
+    @Test
+    void statusIsDeliveredAfterUnrequestedMessages() {
+        var pair = pair();
+        var call = pair.call(STREAM);
+        pair.run();
+        service.call.sendHeaders(new Metadata());
+        service.call.sendMessage(bytes(1));
+        service.call.sendMessage(bytes(2));
+        service.call.close(Status.OK, new Metadata());
+        pair.run();
+        assertTrue(call.messages.isEmpty());
+        assertNull(call.status);
+        call.call.request(1);
+        pair.run();
+        assertEquals(1, call.messages.size());
+        assertNull(call.status);
+        call.call.request(5);
+        pair.run();
+        assertEquals(2, call.messages.size());
+        assertTrue(call.status.isOk());
+    }
+
+    @Test
+    void slowReaderBlocksOnlyItsOwnStream() {
+        var client = GrpcClientSettings.DEFAULTS.withWindows(65_535, 65_535);
+        var pair = pair(GrpcServerSettings.DEFAULTS, client);
+        var slow = pair.call(STREAM);
+        pair.run();
+        service.call.sendHeaders(new Metadata());
+        for (int i = 0; i < 10; i++) {
+            service.call.sendMessage(bytes(20_000));
+            pair.run();
+        }
+        assertFalse(service.call.isReady());
+        var fast = pair.call(ECHO).unary(bytes(50_000));
+        pair.run();
+        assertTrue(fast.status.isOk());
+        slow.call.request(10);
+        pair.run();
+        assertEquals(10, slow.messages.size());
+        assertTrue(service.call.isReady());
+    }
+
+    @Test
+    void cancelReachesTheServer() {
+        var pair = pair();
+        var call = pair.call(STREAM);
+        pair.run();
+        call.call.cancel("enough", null);
+        pair.run();
+        assertEquals(Status.Code.CANCELLED, call.status.getCode());
+        assertEquals("enough", call.status.getDescription());
+        assertEquals("cancel", service.events.getLast());
+        assertEquals(0, pair.serverConnection.openCalls());
+    }
+
+    @Test
+    void deadlineEndsTheCallOnBothSides() {
+        var pair = pair();
+        var options =
+                CallOptions.DEFAULT.withDeadline(
+                        io.grpc.Deadline.after(2, TimeUnit.SECONDS, pair.scheduler.ticker()));
+        var call = pair.call(STREAM, options, new Metadata());
+        pair.run();
+        pair.advanceTime(1, TimeUnit.SECONDS);
+        assertNull(call.status);
+        pair.advanceTime(1500, TimeUnit.MILLISECONDS);
+        assertEquals(Status.Code.DEADLINE_EXCEEDED, call.status.getCode());
+        assertEquals("context deadline exceeded", call.status.getDescription());
+        assertEquals("cancel", service.events.getLast());
+    }
+
+    @Test
+    void expiredDeadlineSendsNothing() {
+        var pair = pair();
+        pair.clientConnection.flush();
+        pair.run();
+        int writes = pair.toServer.writes;
+        var options =
+                CallOptions.DEFAULT.withDeadline(
+                        io.grpc.Deadline.after(-1, TimeUnit.SECONDS, pair.scheduler.ticker()));
+        var call = pair.call(ECHO, options, new Metadata()).unary(bytes(1));
+        pair.run();
+        assertEquals(Status.Code.DEADLINE_EXCEEDED, call.status.getCode());
+        assertEquals(writes, pair.toServer.writes);
+    }
+
+    @Test
+    void timeoutsAreWrittenInTheFinestUnitThatFits() {
+        assertEquals("1n", GrpcHeaders.formatTimeout(0));
+        assertEquals("99999999n", GrpcHeaders.formatTimeout(99_999_999));
+        assertEquals("100000u", GrpcHeaders.formatTimeout(100_000_000));
+        assertEquals("5000000u", GrpcHeaders.formatTimeout(5_000_000_000L));
+        for (long nanos : new long[] {1, 123_456_789, 86_400_000_000_000L, Long.MAX_VALUE}) {
+            long parsed = GrpcHeaders.parseTimeout(GrpcHeaders.formatTimeout(nanos)).orElseThrow();
+            assertTrue(parsed >= nanos, () -> nanos + " became " + parsed);
+            assertTrue(parsed - nanos <= nanos / 1000, () -> nanos + " became " + parsed);
+        }
+    }
+
+    @Test
+    void gracefulServerStopCompletesActiveCallsAndRejectsNewOnes() {
+        var pair = pair();
+        var open = pair.call(STREAM);
+        open.call.request(5);
+        pair.run();
+        pair.server.stop(Duration.ofSeconds(60));
+        pair.run();
+        assertEquals(List.of("established", "goingAway"), pair.events);
+        assertFalse(pair.clientConnection.isUsable());
+        var late = pair.call(ECHO).unary(bytes(1));
+        pair.run();
+        assertEquals(Status.Code.UNAVAILABLE, late.status.getCode());
+        assertTrue(NotProcessedException.isCauseOf(late.status));
+        service.call.sendHeaders(new Metadata());
+        service.call.sendMessage(bytes(7));
+        service.call.close(Status.OK, new Metadata());
+        pair.run();
+        assertTrue(open.status.isOk());
+        assertEquals("closed UNAVAILABLE", pair.events.getLast());
+        assertTrue(pair.toServer.closed);
+    }
+
+    @Test
+    void disconnectFailsActiveCallsWithUnknownOutcome() {
+        var pair = pair();
+        var call = pair.call(STREAM);
+        pair.run();
+        pair.clientConnection.disconnected("gone");
+        pair.run();
+        assertEquals(Status.Code.UNAVAILABLE, call.status.getCode());
+        assertEquals("gone", call.status.getDescription());
+        assertFalse(NotProcessedException.isCauseOf(call.status));
+        var late = pair.call(ECHO).unary(bytes(1));
+        pair.run();
+        assertTrue(NotProcessedException.isCauseOf(late.status));
+    }
+
+    @Test
+    void oversizedMessagesExceedSendAndReceiveLimits() {
+        var client = GrpcClientSettings.DEFAULTS.withMaxMessageBytes(1000, 2000);
+        var pair = pair(GrpcServerSettings.DEFAULTS, client);
+        var send = pair.call(ECHO).unary(bytes(2001));
+        pair.run();
+        assertEquals(Status.Code.RESOURCE_EXHAUSTED, send.status.getCode());
+        assertEquals(
+                "trying to send message larger than max (2001 vs. 2000)",
+                send.status.getDescription());
+        var receive = pair.call(ECHO).unary(bytes(1001));
+        pair.run();
+        assertEquals(Status.Code.RESOURCE_EXHAUSTED, receive.status.getCode());
+        assertEquals(
+                "grpc: received message larger than max (1001 vs. 1000)",
+                receive.status.getDescription());
+        var fits = pair.call(ECHO).unary(bytes(1000));
+        pair.run();
+        assertTrue(fits.status.isOk());
+    }
+
+    @Test
+    void supportsCompressedRequestsAndResponses() {
+        var pair = pair();
+        byte[] text = "abc".repeat(10_000).getBytes(StandardCharsets.US_ASCII);
+        var options = CallOptions.DEFAULT.withCompression("gzip");
+        var call = pair.call(ECHO, options, new Metadata()).unary(text);
+        pair.run();
+        assertTrue(call.status.isOk(), () -> call.status.toString());
+        assertArrayEquals(text, call.messages.getFirst());
+        var stream = pair.call(STREAM, options, new Metadata());
+        stream.call.request(2);
+        pair.run();
+        service.call.setCompression("gzip");
+        service.call.sendHeaders(new Metadata());
+        service.call.sendMessage(text);
+        pair.run();
+        assertArrayEquals(text, stream.messages.getFirst());
+    }
+
+    @Test
+    void keepAliveDetectsUnresponsiveServer() {
+        var client =
+                GrpcClientSettings.DEFAULTS.withKeepAlive(
+                        Duration.ofSeconds(10), Duration.ofSeconds(3), false);
+        var pair = pair(GrpcServerSettings.DEFAULTS, client);
+        var call = pair.call(STREAM);
+        pair.run();
+        // Answered: nothing happens.
+        pair.advanceTime(10, TimeUnit.SECONDS);
+        pair.advanceTime(4, TimeUnit.SECONDS);
+        assertNull(call.status);
+        // Not answered: nobody carries the bytes.
+        pair.scheduler.advanceTime(20, TimeUnit.SECONDS);
+        pair.run();
+        assertEquals(Status.Code.UNAVAILABLE, call.status.getCode());
+        assertEquals(
+                "keepalive ping failed to receive ACK within timeout",
+                call.status.getDescription());
+    }
+
+    @Test
+    void noPingIsSentWithoutCalls() {
+        var client =
+                GrpcClientSettings.DEFAULTS.withKeepAlive(
+                        Duration.ofSeconds(10), Duration.ofSeconds(3), false);
+        var pair = pair(GrpcServerSettings.DEFAULTS, client);
+        pair.call(ECHO).unary(bytes(1));
+        pair.run();
+        int writes = pair.toServer.writes;
+        pair.advanceTime(300, TimeUnit.SECONDS);
+        assertEquals(writes, pair.toServer.writes);
+        assertTrue(pair.clientConnection.isUsable());
+    }
+
+    @Test
+    void listenerExceptionCancelsOnlyItsCall() {
+        var pair = pair();
+        var call = pair.clientConnection.newCall(ECHO, CallOptions.DEFAULT);
+        List<Status> statuses = new ArrayList<>();
+        call.start(
+                new io.grpc.ClientCall.Listener<byte[]>() {
+                    @Override
+                    public void onMessage(byte[] message) {
+                        throw new IllegalStateException("no");
+                    }
+
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        statuses.add(status);
+                    }
+                },
+                new Metadata());
+        call.request(2);
+        call.sendMessage(bytes(1));
+        call.halfClose();
+        pair.run();
+        assertEquals(1, statuses.size());
+        assertEquals(Status.Code.CANCELLED, statuses.getFirst().getCode());
+        var next = pair.call(ECHO).unary(bytes(1));
+        pair.run();
+        assertTrue(next.status.isOk());
+    }
+
+    @Test
+    void protocolErrorClosesConnection() {
+        var pair = pair();
+        var call = pair.call(STREAM);
+        pair.run();
+        byte[] data = new byte[Http2Frames.HEADER_BYTES + 1];
+        Http2Frames.putHeader(data, 0, 1, Http2Frames.DATA, 0, 0);
+        pair.clientConnection.receive(data, 0, data.length);
+        pair.run();
+        assertEquals(Status.Code.UNAVAILABLE, call.status.getCode());
+        assertTrue(call.status.getDescription().contains("PROTOCOL_ERROR"));
+        assertTrue(pair.toServer.closed);
+    }
+
+    @Test
+    void randomWorkloadDeliversAllResponses() {
+        Random random = new Random(seed);
+        var pair =
+                pair(
+                        GrpcServerSettings.DEFAULTS.withMaxConcurrentStreams(
+                                1 + random.nextInt(20)),
+                        GrpcClientSettings.DEFAULTS.withWindows(
+                                65_535 + random.nextInt(100_000), 65_535));
+        pair.clientConnection.flush();
+        pair.run();
+        List<ConnectionPair.RecordingCall> echoes = new ArrayList<>();
+        List<Integer> sizes = new ArrayList<>();
+        for (int i = 0; i < 300; i++) {
+            int size = random.nextInt(100_000);
+            var call = pair.call(ECHO).unary(bytes(size));
+            if (random.nextInt(10) == 0) {
+                call.call.cancel("changed its mind", null);
+            } else {
+                echoes.add(call);
+                sizes.add(size);
+            }
+            if (random.nextInt(5) == 0) {
+                pair.run();
+            }
+        }
+        pair.run();
+        for (int i = 0; i < echoes.size(); i++) {
+            var call = echoes.get(i);
+            assertTrue(call.status != null && call.status.isOk(), () -> "seed " + seed);
+            assertArrayEquals(bytes(sizes.get(i)), call.messages.getFirst());
+        }
+        assertEquals(0, pair.clientConnection.openCalls());
+        assertEquals(0, pair.serverConnection.openCalls());
+    }
+}

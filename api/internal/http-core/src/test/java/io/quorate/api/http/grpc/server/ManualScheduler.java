@@ -1,0 +1,69 @@
+package io.quorate.api.http.grpc.server;
+
+import io.grpc.Deadline;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/** A clock and a timer that move only when a test says so; tasks run in the test's thread. */
+public final class ManualScheduler extends ScheduledThreadPoolExecutor {
+    private record Task(long dueNanos, Runnable work, ScheduledFuture<?> future) {}
+
+    private final List<Task> tasks = new ArrayList<>();
+    private long now = 1_000_000_000L;
+
+    public ManualScheduler() {
+        super(0);
+    }
+
+    public Deadline.Ticker ticker() {
+        return new Deadline.Ticker() {
+            @Override
+            public long nanoTime() {
+                synchronized (ManualScheduler.this) {
+                    return now;
+                }
+            }
+        };
+    }
+
+    /** Lets time pass and runs what has become due, in order. */
+    public void advanceTime(long amount, TimeUnit unit) {
+        long target;
+        synchronized (this) {
+            target = now + unit.toNanos(amount);
+        }
+        for (Task task = pollDueTask(target); task != null; task = pollDueTask(target)) {
+            if (!task.future().isCancelled()) {
+                task.work().run();
+            }
+        }
+        synchronized (this) {
+            now = target;
+        }
+    }
+
+    private synchronized Task pollDueTask(long target) {
+        var next =
+                tasks.stream()
+                        .filter(candidate -> candidate.dueNanos() <= target)
+                        .min(Comparator.comparingLong(Task::dueNanos));
+        next.ifPresent(task -> {
+            tasks.remove(task);
+            now = Math.max(now, task.dueNanos());
+        });
+        return next.orElse(null);
+    }
+
+    @Override
+    public synchronized ScheduledFuture<?> schedule(Runnable work, long delay, TimeUnit unit) {
+        // A real future of a pool without threads: it can be cancelled and never runs by itself.
+        ScheduledFuture<?> future = super.schedule(work, 1_000_000, TimeUnit.DAYS);
+        tasks.add(new Task(now + unit.toNanos(delay), work, future));
+        return future;
+    }
+}

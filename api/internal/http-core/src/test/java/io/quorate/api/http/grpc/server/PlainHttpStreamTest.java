@@ -1,0 +1,209 @@
+package io.quorate.api.http.grpc.server;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.http.HeaderFields;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.HttpRequest;
+import io.quorate.api.http.HttpRequestListener;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.ResponseHead;
+import io.quorate.api.http.hpack.HeaderBlockBuilder;
+import io.quorate.api.http.http2.Http2Writer;
+import io.quorate.api.http.http2.frame.Http2ErrorCode;
+import io.quorate.api.http.http2.frame.Http2Frames;
+
+import org.junit.jupiter.api.Test;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Plain HTTP beside gRPC on one connection, at the level of frames. */
+final class PlainHttpStreamTest {
+    private static final int WINDOW_BYTES = GrpcServerSettings.DEFAULTS.streamWindowBytes();
+    private static final ResponseHead OK = new ResponseHead(200, HeaderFields.of("Kind", "plain"));
+
+    /** Serves {@code /page}, and notes what it is told. */
+    private static final class RecordingHandler implements HttpHandler {
+        final List<String> events = new ArrayList<>();
+        HttpResponseWriter response;
+
+        @Override
+        public boolean canHandle(HttpRequest request) {
+            return request.path().equals("/page");
+        }
+
+        @Override
+        public HttpRequestListener open(HttpRequest request, HttpResponseWriter writer) {
+            response = writer;
+            events.add(request.method() + " " + request.header("host") + " " + request.query());
+            return new HttpRequestListener() {
+                @Override
+                public void onBody(byte[] bytes, int offset, int length) {
+                    events.add("body " + length);
+                }
+
+                @Override
+                public void onRequestEnd() {
+                    events.add("end");
+                }
+
+                @Override
+                public void onWritable() {
+                    events.add("writable");
+                }
+
+                @Override
+                public void onCancel() {
+                    events.add("gone");
+                }
+            };
+        }
+    }
+
+    private final RecordingHandler handler = new RecordingHandler();
+    private final TestService service = new TestService();
+    private final RawHttp2Client client =
+            RawHttp2Client.connected(GrpcServerSettings.DEFAULTS, handler, service.definition());
+
+    private RawHttp2Client request(int stream, String method, String path, boolean end) {
+        byte[] block =
+                new HeaderBlockBuilder()
+                        .add(":method", method)
+                        .add(":scheme", "https")
+                        .add(":path", path)
+                        .add(":authority", "a:1")
+                        .build();
+        int flags = Http2Frames.FLAG_END_HEADERS | (end ? Http2Frames.FLAG_END_STREAM : 0);
+        return client.frame(Http2Frames.HEADERS, flags, stream, block);
+    }
+
+    private static byte[] ascii(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+
+    private List<Integer> types(List<RawHttp2Client.Frame> frames) {
+        return frames.stream().map(RawHttp2Client.Frame::type).toList();
+    }
+
+    @Test
+    void connectionServesPlainHttpAndGrpc() {
+        request(1, "POST", "/page?x=1", false).data(1, ascii("body"), true).send();
+        assertEquals(List.of("POST a:1 x=1", "body 4", "end"), handler.events);
+        int writes = client.sink.writes;
+        handler.response.addHeaders(HeaderFields.of("More", "of it"));
+        handler.response.send(OK, ascii("answer"));
+        var frames = client.frames();
+        assertEquals(List.of(Http2Frames.HEADERS, Http2Frames.DATA), types(frames));
+        assertEquals(1, client.sink.writes - writes);
+        byte[] head = frames.get(0).payload();
+        assertEquals("200", RawHttp2Client.field(head, ":status"));
+        assertEquals("plain", RawHttp2Client.field(head, "kind"));
+        assertEquals("of it", RawHttp2Client.field(head, "more"));
+        assertEquals("6", RawHttp2Client.field(head, "content-length"));
+        assertArrayEquals(ascii("answer"), frames.get(1).payload());
+        assertTrue(frames.get(1).endStream());
+
+        client.headers(3, TestService.ECHO)
+                .data(3, RawHttp2Client.message(new byte[1]), true)
+                .send();
+        assertEquals(List.of("echo 1", "complete"), service.events);
+        assertEquals(0, client.connection.openCalls());
+        assertEquals(0, client.connection.bufferedBytes());
+    }
+
+    @Test
+    void requestBodyIsReadWhileResponseIsStreamed() {
+        request(1, "POST", "/page", false).data(1, ascii("one"), false).send();
+        handler.response.begin(OK);
+        handler.response.write(ascii("1"));
+        assertEquals(List.of(Http2Frames.HEADERS, Http2Frames.DATA), types(client.frames()));
+        client.data(1, ascii("more"), false).send();
+        handler.response.write(ascii("2"));
+        assertEquals(List.of("POST a:1 ", "body 3", "body 4"), handler.events);
+        // The answer ends first: the client is asked to stop.
+        handler.response.end();
+        var last = client.frames();
+        assertEquals(
+                List.of(Http2Frames.DATA, Http2Frames.DATA, Http2Frames.RST_STREAM), types(last));
+        assertTrue(last.get(1).endStream());
+        assertEquals(Http2ErrorCode.NO_ERROR, last.get(2).errorCode());
+        client.data(1, ascii("late"), true).send();
+        assertEquals(3, handler.events.size());
+        assertFalse(client.sink.closed);
+    }
+
+    @Test
+    void consumedBodyReplenishesStreamWindow() {
+        byte[] chunk = new byte[Http2Frames.DEFAULT_MAX_FRAME_BYTES];
+        request(1, "POST", "/page", false);
+        for (int sent = 0; sent < WINDOW_BYTES / 2; sent += chunk.length) {
+            client.data(1, chunk, false);
+        }
+        client.send();
+        int credit =
+                client.frames().stream()
+                        .filter(frame ->
+                                frame.type() == Http2Frames.WINDOW_UPDATE && frame.stream() == 1)
+                        .mapToInt(frame -> frame.intAt(0))
+                        .sum();
+        assertEquals(WINDOW_BYTES / 2, credit);
+        assertEquals(0, client.connection.bufferedBytes());
+    }
+
+    @Test
+    void slowClientAppliesBackpressure() {
+        request(1, "GET", "/page", true).send();
+        handler.response.begin(OK);
+        assertTrue(handler.response.isReady());
+        // More than the client's window, and more than may wait.
+        handler.response.write(
+                new byte[Http2Frames.DEFAULT_WINDOW_BYTES + Http2Writer.READY_THRESHOLD_BYTES]);
+        assertFalse(handler.response.isReady());
+        client.frame(Http2Frames.WINDOW_UPDATE, 0, 0, new byte[] {0, 1, 0, 0})
+                .frame(Http2Frames.WINDOW_UPDATE, 0, 1, new byte[] {0, 1, 0, 0})
+                .send();
+        assertTrue(handler.response.isReady());
+        assertEquals(List.of("GET a:1 ", "end", "writable"), handler.events);
+    }
+
+    @Test
+    void resetAndDisconnectCancelRequests() {
+        request(1, "GET", "/page", true).send();
+        client.frame(Http2Frames.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8}).send();
+        request(3, "GET", "/page", true).send();
+        client.connection.disconnected();
+        client.runTasks();
+        assertEquals(List.of("GET a:1 ", "end", "gone", "GET a:1 ", "end", "gone"), handler.events);
+        handler.response.send(OK, ascii("for nobody"));
+    }
+
+    @Test
+    void headResponseIsSingleFrame() {
+        request(1, "HEAD", "/page", true).send();
+        handler.response.send(OK, ascii("not sent"));
+        var headers = client.singleFrame(client.frames(), Http2Frames.HEADERS);
+        assertTrue(headers.endStream());
+        assertEquals("8", RawHttp2Client.field(headers.payload(), "content-length"));
+    }
+
+    @Test
+    void unhandledRequestReturns415() {
+        request(1, "GET", "/other", true).send();
+        var headers = client.singleFrame(client.frames(), Http2Frames.HEADERS);
+        assertEquals("415", RawHttp2Client.field(headers.payload(), ":status"));
+    }
+
+    /** Browsers do it before they use a connection again; gRPC's rules are not theirs. */
+    @Test
+    void pingPolicyDoesNotApplyToPlainHttpClient() {
+        request(1, "GET", "/page", true).send();
+        for (int i = 0; i < 20; i++) client.bytes(Http2Frames.ping(false, i));
+        assertTrue(client.send());
+        assertEquals(20, client.frames().size());
+    }
+}

@@ -1,0 +1,264 @@
+package io.quorate.api.http.grpc.server;
+
+import io.grpc.Attributes;
+import io.grpc.ServerServiceDefinition;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.hpack.HeaderBlockBuilder;
+import io.quorate.api.http.http2.ByteSink;
+import io.quorate.api.http.http2.frame.Http2ConnectionException;
+import io.quorate.api.http.http2.frame.Http2ErrorCode;
+import io.quorate.api.http.http2.frame.Http2FrameReader;
+import io.quorate.api.http.http2.frame.Http2Frames;
+
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The client's end of a connection under test: builds frames by hand, takes apart what the server
+ * wrote. There is no socket; the server's tasks run when {@link #runTasks} is called, in the test's
+ * thread.
+ */
+final class RawHttp2Client {
+    /** A frame the server wrote. */
+    record Frame(int type, int flags, int stream, byte[] payload) {
+        boolean ack() {
+            return (flags & Http2Frames.FLAG_ACK) != 0;
+        }
+
+        boolean endStream() {
+            return (flags & Http2Frames.FLAG_END_STREAM) != 0;
+        }
+
+        int intAt(int offset) {
+            return Http2Frames.getInt(payload, offset);
+        }
+
+        Http2ErrorCode errorCode() {
+            return Http2ErrorCode.values()[intAt(type == Http2Frames.GOAWAY ? 4 : 0)];
+        }
+
+        String debug() {
+            return new String(
+                    payload, 8, payload.length - 8, java.nio.charset.StandardCharsets.UTF_8);
+        }
+    }
+
+    final ManualScheduler scheduler = new ManualScheduler();
+    final GrpcServer server;
+    final GrpcServerConnection connection;
+    final Sink sink = new Sink();
+    private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
+    private final List<Frame> received = new ArrayList<>();
+    private final Http2FrameReader reader;
+    private final ByteArrayOutputStream batch = new ByteArrayOutputStream();
+    private int readOffset;
+
+    RawHttp2Client(
+            GrpcServerSettings settings,
+            HttpHandler httpHandler,
+            ServerServiceDefinition... services) {
+        reader =
+                new Http2FrameReader(
+                        new byte[0],
+                        (type, flags, stream, source, offset, length) -> {
+                            byte[] payload = new byte[length];
+                            System.arraycopy(source, offset, payload, 0, length);
+                            received.add(new Frame(type, flags, stream, payload));
+                            return true;
+                        });
+        server =
+                new GrpcServer(
+                        List.of(services),
+                        settings,
+                        tasks::add,
+                        scheduler,
+                        scheduler.ticker(),
+                        TrafficListener.NONE);
+        connection = server.open(sink, Attributes.EMPTY, httpHandler);
+    }
+
+    static RawHttp2Client connected(
+            GrpcServerSettings settings, ServerServiceDefinition... services) {
+        return connected(settings, HttpHandler.NONE, services);
+    }
+
+    static RawHttp2Client connected(
+            GrpcServerSettings settings,
+            HttpHandler httpHandler,
+            ServerServiceDefinition... services) {
+        RawHttp2Client client = new RawHttp2Client(settings, httpHandler, services);
+        client.bytes(Http2Frames.preface()).bytes(Http2Frames.settings()).send();
+        client.frames();
+        return client;
+    }
+
+    /** Memory instead of a socket; can be told to block like a socket nobody reads. */
+    static final class Sink implements ByteSink {
+        final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        int writes;
+        boolean closed;
+
+        @Override
+        public synchronized void write(byte[] source, int offset, int length) {
+            writes++;
+            bytes.write(source, offset, length);
+        }
+
+        @Override
+        public synchronized void close() {
+            closed = true;
+        }
+
+        synchronized byte[] toByteArray() {
+            return bytes.toByteArray();
+        }
+    }
+
+    // ---- to the server
+
+    RawHttp2Client bytes(byte[] data) {
+        batch.writeBytes(data);
+        return this;
+    }
+
+    RawHttp2Client frame(int type, int flags, int stream, byte[] payload) {
+        byte[] header = new byte[Http2Frames.HEADER_BYTES];
+        Http2Frames.putHeader(header, 0, payload.length, type, flags, stream);
+        return bytes(header).bytes(payload);
+    }
+
+    static byte[] requestBlock(String path, String... extraHeaders) {
+        HeaderBlockBuilder block =
+                new HeaderBlockBuilder()
+                        .add(":method", "POST")
+                        .add(":scheme", "http")
+                        .add(":path", path)
+                        .add(":authority", "test")
+                        .add("content-type", "application/grpc")
+                        .add("te", "trailers");
+        for (int i = 0; i < extraHeaders.length; i += 2) {
+            block.add(extraHeaders[i], extraHeaders[i + 1]);
+        }
+        return block.build();
+    }
+
+    RawHttp2Client headers(int stream, String path, String... extraHeaders) {
+        return frame(
+                Http2Frames.HEADERS,
+                Http2Frames.FLAG_END_HEADERS,
+                stream,
+                requestBlock(path, extraHeaders));
+    }
+
+    static byte[] message(byte[] payload) {
+        byte[] framed = new byte[5 + payload.length];
+        Http2Frames.putInt(framed, 1, payload.length);
+        System.arraycopy(payload, 0, framed, 5, payload.length);
+        return framed;
+    }
+
+    RawHttp2Client data(int stream, byte[] payload, boolean end) {
+        return frame(Http2Frames.DATA, end ? Http2Frames.FLAG_END_STREAM : 0, stream, payload);
+    }
+
+    /** Hands over what was built, in one piece. */
+    boolean send() {
+        byte[] all = batch.toByteArray();
+        batch.reset();
+        boolean open = connection.receive(all, 0, all.length);
+        connection.readComplete();
+        runTasks();
+        return open;
+    }
+
+    /** Hands over what was built, byte by byte. */
+    void sendByteByByte() {
+        byte[] all = batch.toByteArray();
+        batch.reset();
+        for (int i = 0; i < all.length; i++) {
+            connection.receive(all, i, 1);
+        }
+        connection.readComplete();
+        runTasks();
+    }
+
+    /** Runs what the server handed to its executor, until nothing is left. */
+    void runTasks() {
+        for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+            task.run();
+        }
+    }
+
+    void advanceTime(long amount, TimeUnit unit) {
+        scheduler.advanceTime(amount, unit);
+        runTasks();
+    }
+
+    // ---- from the server
+
+    /** The frames written since the last call. */
+    List<Frame> frames() {
+        byte[] all = sink.toByteArray();
+        received.clear();
+        try {
+            reader.receive(all, readOffset, all.length - readOffset);
+        } catch (Http2ConnectionException e) {
+            throw new AssertionError(e);
+        }
+        readOffset = all.length;
+        return List.copyOf(received);
+    }
+
+    Frame singleFrame(List<Frame> frames, int type) {
+        List<Frame> found = frames.stream().filter(f -> f.type() == type).toList();
+        if (found.size() != 1) {
+            throw new AssertionError("frames of type " + type + ": " + found + " in " + frames);
+        }
+        return found.getFirst();
+    }
+
+    /** The fields of a block the server wrote: it never uses the dynamic table. */
+    static String field(byte[] block, String name) {
+        int position = 0;
+        while (position < block.length) {
+            int first = block[position++] & 255;
+            if (first >= 0x80) {
+                if (name.equals(":status") && first == 0x88) {
+                    return "200";
+                }
+                continue;
+            }
+            String key = ":status";
+            if (first == 0) {
+                int length = block[position] & 127;
+                key =
+                        new String(
+                                block,
+                                position + 1,
+                                length,
+                                java.nio.charset.StandardCharsets.ISO_8859_1);
+                position += 1 + length;
+            }
+            int length = block[position++] & 127;
+            if (length == 127) {
+                int shift = 0;
+                int b;
+                do {
+                    b = block[position++] & 255;
+                    length += (b & 127) << shift;
+                    shift += 7;
+                } while (b >= 128);
+            }
+            if (key.equals(name)) {
+                return new String(
+                        block, position, length, java.nio.charset.StandardCharsets.ISO_8859_1);
+            }
+            position += length;
+        }
+        return "";
+    }
+}

@@ -1,0 +1,43 @@
+package io.quorate.api.http.server;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+
+import java.lang.management.ManagementFactory;
+
+/**
+ * Divides the process's open file limit ({@code ulimit -n}) between client connections and
+ * everything else. Thread-safe.
+ *
+ * <p>Clients must never take the last descriptor: storage needs new files to make progress, and
+ * Helidon closes a listener permanently after one failed {@code accept}.
+ */
+public final class FileDescriptors {
+    /** The smallest reserve; etcd uses the same value. */
+    public static final int MIN_RESERVED = 150;
+
+    /** The smallest limit with the full reserve, which covers 1,024 incoming peer connections. */
+    public static final int RECOMMENDED_LIMIT = 4096;
+
+    private FileDescriptors() {}
+
+    /** Returns the soft limit of this process, or {@link Integer#MAX_VALUE} if it has none. */
+    public static int limit() {
+        long limit =
+                ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean os
+                        ? os.getMaxFileDescriptorCount()
+                        : -1;
+        return limit < 0 ? Integer.MAX_VALUE : Math.clamp(limit, 0, Integer.MAX_VALUE);
+    }
+
+    /**
+     * Returns how many connections each listener may have open, at least 1. Further connections
+     * wait in the kernel's accept queue.
+     *
+     * @param listeners the number of client and metrics listeners in this process; positive
+     */
+    public static int connectionsPerListener(int listeners) {
+        int limit = limit();
+        int reserved = Math.clamp(limit / 2, MIN_RESERVED, RECOMMENDED_LIMIT / 2);
+        return Math.max(1, (limit - reserved) / listeners);
+    }
+}

@@ -1,0 +1,239 @@
+package io.quorate.api.http.server;
+
+import io.helidon.webserver.WebServer;
+import io.helidon.webserver.WebServerConfig;
+import io.helidon.webserver.http.HttpRouting;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.server.accept.ProtocolSelector;
+import io.quorate.api.http.server.http1.Http1Selector;
+import io.quorate.api.http.server.http1.ReadHeaderTimeout;
+import io.quorate.api.tls.TlsContexts;
+
+import java.io.IOException;
+import java.net.BindException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.StandardProtocolFamily;
+import java.net.StandardSocketOptions;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+import javax.net.ssl.SSLContext;
+
+/** One bound address and what is served on it: a port, or a socket of the file system (HT-24). */
+public final class HttpListener implements AutoCloseable {
+    /** How long a client may take for the head of a request (HT-23). */
+    public static final Duration READ_HEADER_TIMEOUT = Duration.ofMinutes(5);
+
+    private final MemberUrl url;
+    private final WebServer webServer;
+    private final ReadHeaderTimeout headerTimeout;
+
+    private HttpListener(MemberUrl url, WebServer webServer, ReadHeaderTimeout headerTimeout) {
+        this.url = url;
+        this.webServer = webServer;
+        this.headerTimeout = headerTimeout;
+    }
+
+    /**
+     * Finds out, before anything is opened, whether the addresses can be bound (EX-10).
+     *
+     * @param reusePort whether other processes may listen on the same ports (FL-24)
+     * @throws ConfigException in etcd's words for one that cannot
+     */
+    public static void checkBindable(List<MemberUrl> urls, boolean reusePort) {
+        for (MemberUrl url : urls) {
+            try {
+                if (url.isUnixSocket()) {
+                    checkSocketFile(url.socketPath());
+                } else {
+                    checkPort(url.address(), reusePort);
+                }
+            } catch (IOException e) {
+                throw bindError(url, e);
+            }
+        }
+    }
+
+    private static void checkPort(InetSocketAddress address, boolean reuse) throws IOException {
+        try (ServerSocket socket = new ServerSocket()) {
+            if (reuse) socket.setOption(StandardSocketOptions.SO_REUSEPORT, true);
+            socket.bind(address);
+        }
+    }
+
+    /** As etcd, this takes the place of what is left there by an earlier process. */
+    private static void checkSocketFile(Path file) throws IOException {
+        try (ServerSocketChannel socket = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            Files.deleteIfExists(file);
+            socket.bind(UnixDomainSocketAddress.of(file));
+        }
+        Files.deleteIfExists(file);
+    }
+
+    /** As below, with nothing but the routing for plain HTTP. */
+    public static HttpListener start(
+            MemberUrl url,
+            HttpRouting.Builder routing,
+            Optional<TlsContexts> tls,
+            boolean reusePort,
+            Consumer<WebServerConfig.Builder> customizer) {
+        return start(url, routing, Optional.of(HttpHandler.NONE), tls, reusePort, customizer);
+    }
+
+    /**
+     * Binds and serves.
+     *
+     * @param routing plain HTTP
+     * @param handler plain HTTP that is served without asking the routing; empty where nothing but
+     *     gRPC is spoken, and a client that speaks HTTP/1 is hung up on, as by etcd
+     * @param tls for addresses that ask for it
+     * @param reusePort as in {@link #checkBindable}
+     * @param customizer further settings, such as gRPC
+     * @throws ConfigException for an address that cannot be bound
+     */
+    public static HttpListener start(
+            MemberUrl url,
+            HttpRouting.Builder routing,
+            Optional<HttpHandler> handler,
+            Optional<TlsContexts> tls,
+            boolean reusePort,
+            Consumer<WebServerConfig.Builder> customizer) {
+        return start(url, routing, handler, tls, reusePort, READ_HEADER_TIMEOUT, customizer);
+    }
+
+    /**
+     * As above.
+     *
+     * @param readHeaderTimeout how long a client may take for the head of a request
+     */
+    static HttpListener start(
+            MemberUrl url,
+            HttpRouting.Builder routing,
+            Optional<HttpHandler> handler,
+            Optional<TlsContexts> tls,
+            boolean reusePort,
+            Duration readHeaderTimeout,
+            Consumer<WebServerConfig.Builder> customizer) {
+        ReadHeaderTimeout headerTimeout = new ReadHeaderTimeout(readHeaderTimeout);
+        WebServerConfig.Builder config = builder(routing);
+        handler.ifPresent(httpHandler ->
+                config.addConnectionSelector(new Http1Selector(httpHandler, headerTimeout)));
+        customizer.accept(config);
+        ProtocolSelector.install(
+                config,
+                url.isSecure() ? Optional.of(sslContext(tls)) : Optional.empty(),
+                url.isUnixSocket() ? url.socketPath().toString() : url.hostPort());
+        try {
+            if (url.isUnixSocket()) {
+                bindUnixSocket(config, url);
+            } else {
+                bindPort(config, url, reusePort);
+            }
+            return new HttpListener(url, startWebServer(config, url, reusePort), headerTimeout);
+        } catch (IOException e) {
+            throw bindError(url, e);
+        } catch (RuntimeException e) {
+            for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+                if (cause instanceof IOException io) throw bindError(url, io);
+            }
+            throw e;
+        }
+    }
+
+    private static void bindUnixSocket(WebServerConfig.Builder config, MemberUrl url)
+            throws IOException {
+        Files.deleteIfExists(url.socketPath());
+        config.bindAddress(UnixDomainSocketAddress.of(url.socketPath()));
+    }
+
+    private static SSLContext sslContext(Optional<TlsContexts> tls) {
+        return tls.orElseThrow().listenerContext("rejected connection on client endpoint");
+    }
+
+    private static void bindPort(WebServerConfig.Builder config, MemberUrl url, boolean reusePort) {
+        InetSocketAddress address = url.address();
+        config.address(address.getAddress()).port(address.getPort());
+        if (reusePort) config.putListenerSocketOption(StandardSocketOptions.SO_REUSEPORT, true);
+    }
+
+    private static WebServer startWebServer(
+            WebServerConfig.Builder config, MemberUrl url, boolean reusePort) throws IOException {
+        WebServer webServer = config.build();
+        try {
+            webServer.start();
+        } catch (RuntimeException e) {
+            webServer.stop();
+            throw e;
+        }
+        if (webServer.isRunning()) return webServer;
+        // Helidon only logs why: what took the address since the start is most likely still there.
+        checkBindable(List.of(url), reusePort);
+        throw new IOException("the line before tells why; start the member again");
+    }
+
+    static WebServerConfig.Builder builder(HttpRouting.Builder routing) {
+        return WebServer.builder()
+                // The process decides when the listeners close, not the JVM's end.
+                .shutdownHook(false)
+                .featuresDiscoverServices(false)
+                // Helidon leaves Nagle's algorithm on: an answer then waits up to 40 ms for the
+                // acknowledgement of the one before it, whenever two go out close to each other.
+                .connectionOptions(options -> options.tcpNoDelay(true))
+                .routing(routing);
+    }
+
+    /** Makes a web server that is never started, for the sake of its classes. */
+    public static void preloadClasses() {
+        builder(HttpRouting.builder()).build();
+    }
+
+    /** The address in use, with the port that the system chose where none was given. */
+    public MemberUrl boundUrl() {
+        if (url.isUnixSocket() || url.port() != 0) return url;
+        return MemberUrl.of(url.scheme(), url.host(), webServer.port());
+    }
+
+    @Override
+    public void close() {
+        webServer.stop();
+        headerTimeout.close();
+    }
+
+    private static ConfigException bindError(MemberUrl url, IOException failure) {
+        String network = url.isUnixSocket() ? "unix" : "tcp";
+        return new ConfigException(
+                "listen " + network + " " + displayAddress(url) + ": bind: " + reason(failure),
+                failure);
+    }
+
+    private static String displayAddress(MemberUrl url) {
+        if (url.isUnixSocket() || url.address().isUnresolved()) return url.hostPort();
+        return MemberUrl.hostPort(url.address().getAddress().getHostAddress(), url.port());
+    }
+
+    private static String reason(IOException failure) {
+        String message = String.valueOf(failure.getMessage());
+        String reason = message.toLowerCase(Locale.ROOT);
+        if (failure instanceof BindException && reason.startsWith("address already in use")) {
+            return "address already in use";
+        }
+        if (failure instanceof AccessDeniedException || reason.startsWith("permission denied")) {
+            return "permission denied";
+        }
+        if (reason.startsWith("cannot assign requested address")) {
+            return "cannot assign requested address";
+        }
+        // The kernel's name for a path of more than a hundred characters.
+        return reason.equals("unix domain path too long") ? "invalid argument" : reason;
+    }
+}

@@ -1,0 +1,106 @@
+package io.quorate.api.http.server;
+
+import io.helidon.common.concurrency.limits.FixedLimit;
+import io.helidon.common.concurrency.limits.Limit;
+import io.helidon.common.context.Context;
+import io.helidon.http.encoding.ContentEncodingContext;
+import io.helidon.http.media.MediaContext;
+import io.helidon.webserver.CloseConnectionException;
+import io.helidon.webserver.ListenerConfig;
+import io.helidon.webserver.ListenerContext;
+import io.helidon.webserver.Router;
+import io.helidon.webserver.http.DirectHandlers;
+import io.helidon.webserver.http.HttpRouting;
+import io.helidon.webserver.http1.Http1Config;
+import io.helidon.webserver.http1.Http1ConnectionSelector;
+import io.quorate.api.http.server.helidon.StreamConnectionContext;
+import io.quorate.api.http.server.helidon.StreamSocket;
+import io.quorate.api.http.server.http1.ReadHeaderTimeout;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+
+/**
+ * HTTP/1.1 on connections that somebody else has accepted, such as those of a peer address that
+ * turn out to speak HTTP. It binds no address, so that nobody gets past what the acceptor asks for.
+ *
+ * <p>Any thread.
+ */
+public final class StreamHttpServer implements AutoCloseable {
+    private final Limit unlimited = FixedLimit.create();
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+    private final ReadHeaderTimeout headerTimeout =
+            new ReadHeaderTimeout(HttpListener.READ_HEADER_TIMEOUT);
+    private final Router router;
+    private final DefaultListenerContext listenerContext;
+    private final Http1ConnectionSelector http1;
+
+    /**
+     * @param routing what is served
+     */
+    public StreamHttpServer(HttpRouting.Builder routing) {
+        this.router = Router.builder().addRouting(routing).build();
+        this.listenerContext =
+                new DefaultListenerContext(
+                        HttpListener.builder(routing).buildPrototype(), executor);
+        this.http1 =
+                Http1ConnectionSelector.builder()
+                        .config(Http1Config.builder().addReceiveListener(headerTimeout).build())
+                        .build();
+        router.beforeStart();
+    }
+
+    /**
+     * Serves one connection to its end, on the calling thread. The caller closes it afterwards.
+     *
+     * @param in from the first byte of the first request on; closed when a client takes too long
+     *     for the head of a request
+     * @throws IOException when the connection breaks
+     */
+    public void serve(InputStream in, OutputStream out) throws IOException {
+        try {
+            http1.connection(
+                            new StreamConnectionContext(
+                                    new StreamSocket(in, out), listenerContext, router))
+                    .handle(unlimited);
+        } catch (CloseConnectionException e) {
+            // The client has gone, or was told that this was the last answer.
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", e);
+        }
+    }
+
+    @Override
+    public void close() {
+        router.afterStop();
+        headerTimeout.close();
+        executor.shutdownNow();
+    }
+
+    /** What a web server knows of one of its listeners, with Helidon's defaults. */
+    record DefaultListenerContext(
+            ListenerConfig config,
+            ExecutorService executor,
+            Context context,
+            MediaContext mediaContext,
+            ContentEncodingContext contentEncodingContext,
+            DirectHandlers directHandlers)
+            implements ListenerContext {
+        DefaultListenerContext(ListenerConfig config, ExecutorService executor) {
+            this(
+                    config,
+                    executor,
+                    Context.create(),
+                    MediaContext.create(),
+                    ContentEncodingContext.create(),
+                    DirectHandlers.create());
+        }
+    }
+}

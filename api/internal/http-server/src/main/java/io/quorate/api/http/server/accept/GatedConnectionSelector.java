@@ -1,0 +1,102 @@
+package io.quorate.api.http.server.accept;
+
+import io.helidon.common.buffers.BufferData;
+import io.helidon.common.concurrency.limits.Limit;
+import io.helidon.webserver.CloseConnectionException;
+import io.helidon.webserver.ConnectionContext;
+import io.helidon.webserver.WebServerConfig;
+import io.helidon.webserver.spi.ServerConnection;
+import io.helidon.webserver.spi.ServerConnectionSelector;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/**
+ * Lets clients connect to a listener before it can serve them: what they send stays in the socket
+ * until then. A member that waits for its cluster has its ports open by it, as etcd has.
+ */
+public final class GatedConnectionSelector implements ServerConnectionSelector {
+    private final ServerConnectionSelector delegate;
+    private final CompletableFuture<?> ready;
+
+    private GatedConnectionSelector(ServerConnectionSelector delegate, CompletableFuture<?> ready) {
+        this.delegate = delegate;
+        this.ready = ready;
+    }
+
+    /**
+     * Puts the wait in front of all that was added to a listener so far.
+     *
+     * @param ready completes when the listener can serve; exceptionally when it never will, which
+     *     closes the connections that wait
+     */
+    public static void install(WebServerConfig.Builder listener, CompletableFuture<?> ready) {
+        List<ServerConnectionSelector> selectors = List.copyOf(listener.connectionSelectors());
+        listener.clearConnectionSelectors();
+        for (ServerConnectionSelector selector : selectors) {
+            listener.addConnectionSelector(new GatedConnectionSelector(selector, ready));
+        }
+    }
+
+    @Override
+    public int bytesToIdentifyConnection() {
+        return delegate.bytesToIdentifyConnection();
+    }
+
+    @Override
+    public Support supports(BufferData data) {
+        return delegate.supports(data);
+    }
+
+    @Override
+    public Set<String> supportedApplicationProtocols() {
+        return delegate.supportedApplicationProtocols();
+    }
+
+    @Override
+    public ServerConnection connection(ConnectionContext context) {
+        return ready.isDone() ? delegate.connection(context) : new GatedConnection(context);
+    }
+
+    private final class GatedConnection implements ServerConnection {
+        private final ConnectionContext context;
+        private final CompletableFuture<Void> closed = new CompletableFuture<>();
+
+        /** Null until the listener serves. */
+        private volatile ServerConnection connection;
+
+        GatedConnection(ConnectionContext context) {
+            this.context = context;
+        }
+
+        @Override
+        public void handle(Limit limit) throws InterruptedException {
+            try {
+                CompletableFuture.anyOf(ready, closed).join();
+            } catch (CompletionException e) {
+                throw new CloseConnectionException("nothing will be served here", e);
+            }
+            ServerConnection current = delegate.connection(context);
+            connection = current;
+            // Either close() has seen the connection, or this sees that it is closed.
+            if (closed.isDone()) throw new CloseConnectionException("closed before it was served");
+            current.handle(limit);
+        }
+
+        @Override
+        public Duration idleTime() {
+            ServerConnection current = connection;
+            return current == null ? Duration.ZERO : current.idleTime();
+        }
+
+        @Override
+        public void close(boolean interrupt) {
+            closed.complete(null);
+            ServerConnection current = connection;
+            if (current != null) current.close(interrupt);
+        }
+    }
+}

@@ -1,0 +1,105 @@
+package io.quorate.api.http.server.filter;
+
+import io.helidon.http.Header;
+import io.helidon.http.HeaderName;
+import io.helidon.http.HeaderNames;
+import io.helidon.http.HeaderValues;
+import io.helidon.http.Method;
+import io.helidon.http.Status;
+import io.helidon.webserver.http.Filter;
+import io.helidon.webserver.http.FilterChain;
+import io.helidon.webserver.http.RoutingRequest;
+import io.helidon.webserver.http.RoutingResponse;
+import io.quorate.api.http.HeaderFields;
+
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Tells browsers that they may call (HT-19). With {@code *} every answer says so, asked or not;
+ * with a list only those to an origin on it. OPTIONS is answered here, whatever the path. Other
+ * methods than GET and HEAD must pass the {@link OriginPolicy}.
+ */
+public final class CorsFilter implements Filter {
+    private static final Header ALLOW_METHODS =
+            HeaderValues.create("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE");
+    private static final Header ALLOW_HEADERS =
+            HeaderValues.create(
+                    "Access-Control-Allow-Headers", "accept, content-type, authorization");
+    private static final HeaderName ALLOW_ORIGIN =
+            HeaderNames.create("Access-Control-Allow-Origin");
+    private static final String WILDCARD = "*";
+    private static final HeaderFields WILDCARD_HEADERS = corsHeaders(WILDCARD);
+
+    private final boolean allowAnyOrigin;
+    private final OriginPolicy policy;
+
+    /**
+     * Takes the same arguments as {@link OriginPolicy}. With no origins, responses have etcd's
+     * default headers, which let any page read the endpoints that the policy does not guard.
+     */
+    public CorsFilter(Set<String> origins, Set<String> hostNames) {
+        this(origins.isEmpty() || origins.contains(WILDCARD), new OriginPolicy(origins, hostNames));
+    }
+
+    private CorsFilter(boolean allowAnyOrigin, OriginPolicy policy) {
+        this.allowAnyOrigin = allowAnyOrigin;
+        this.policy = policy;
+    }
+
+    /** Returns a filter that allows only the server's own origin and sends no CORS headers. */
+    public static CorsFilter sameOriginOnly(Set<String> hostNames) {
+        return new CorsFilter(false, new OriginPolicy(Set.of(), hostNames));
+    }
+
+    OriginPolicy policy() {
+        return policy;
+    }
+
+    @Override
+    public void filter(FilterChain chain, RoutingRequest request, RoutingResponse response) {
+        String allowed = allowedOrigin(request.headers().value(HeaderNames.ORIGIN).orElse(""));
+        if (!allowed.isEmpty()) {
+            response.header(ALLOW_HEADERS);
+            response.header(ALLOW_METHODS);
+            response.header(ALLOW_ORIGIN, allowed);
+        }
+        Method method = request.prologue().method();
+        if (method.equals(Method.OPTIONS)) {
+            response.send(new byte[0]);
+        } else if (method.equals(Method.GET)
+                || method.equals(Method.HEAD)
+                || policy.allows(PlainResponses.headers(request), request.isSecure())) {
+            chain.proceed();
+        } else {
+            PlainResponses.sendError(
+                    request, response, Status.FORBIDDEN_403, OriginPolicy.REJECTION_MESSAGE);
+        }
+    }
+
+    /** What an answer to the origin says, outside of Helidon's routing; empty for nothing. */
+    Optional<HeaderFields> headersFor(String origin) {
+        String allowed = allowedOrigin(origin);
+        if (allowed.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(allowed.equals(WILDCARD) ? WILDCARD_HEADERS : corsHeaders(allowed));
+    }
+
+    private String allowedOrigin(String origin) {
+        if (allowAnyOrigin) {
+            return WILDCARD;
+        }
+        return policy.isListed(origin) ? origin : "";
+    }
+
+    private static HeaderFields corsHeaders(String origin) {
+        return HeaderFields.of(
+                ALLOW_HEADERS.name(),
+                ALLOW_HEADERS.get(),
+                ALLOW_METHODS.name(),
+                ALLOW_METHODS.get(),
+                ALLOW_ORIGIN.defaultCase(),
+                origin);
+    }
+}

@@ -1,0 +1,65 @@
+package io.quorate.api.http.server.filter;
+
+import io.quorate.api.http.ConnectionAttributes;
+import io.quorate.api.http.HeaderFields;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.HttpRequest;
+import io.quorate.api.http.HttpRequestListener;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.ResponseHead;
+
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Calls behind {@link HostAllowlistFilter}, {@link CorsFilter} and, for every method, the {@link
+ * OriginPolicy}.
+ */
+public final class FilteredHttpHandler implements HttpHandler {
+    private static final HeaderFields TEXT =
+            HeaderFields.of(
+                    "Content-Type",
+                    "text/plain; charset=utf-8",
+                    "X-Content-Type-Options",
+                    "nosniff");
+    private static final ResponseHead MISDIRECTED = new ResponseHead(421, TEXT);
+    private static final ResponseHead FORBIDDEN = new ResponseHead(403, TEXT);
+    private static final ResponseHead EMPTY = new ResponseHead(200, HeaderFields.of());
+
+    private final HttpHandler delegate;
+    private final HostAllowlistFilter hostAllowlist;
+    private final CorsFilter cors;
+
+    public FilteredHttpHandler(
+            HttpHandler delegate, HostAllowlistFilter hostAllowlist, CorsFilter cors) {
+        this.delegate = delegate;
+        this.hostAllowlist = hostAllowlist;
+        this.cors = cors;
+    }
+
+    @Override
+    public boolean canHandle(HttpRequest request) {
+        return delegate.canHandle(request);
+    }
+
+    @Override
+    public HttpRequestListener open(HttpRequest request, HttpResponseWriter response) {
+        String host = request.header("host");
+        boolean encrypted =
+                Boolean.TRUE.equals(request.attributes().get(ConnectionAttributes.ENCRYPTED));
+        if (!encrypted && !hostAllowlist.allows(host)) {
+            String message = HostAllowlistFilter.logRejection(host) + "\n";
+            return HttpRequestListener.discardingBody(
+                    () -> response.send(MISDIRECTED, message.getBytes(StandardCharsets.UTF_8)));
+        }
+        cors.headersFor(request.header("origin")).ifPresent(response::addHeaders);
+        if (request.method().equals("OPTIONS")) {
+            return HttpRequestListener.discardingBody(() -> response.send(EMPTY, new byte[0]));
+        }
+        if (!cors.policy().allows(request::header, encrypted)) {
+            byte[] rejection =
+                    (OriginPolicy.REJECTION_MESSAGE + "\n").getBytes(StandardCharsets.UTF_8);
+            return HttpRequestListener.discardingBody(() -> response.send(FORBIDDEN, rejection));
+        }
+        return delegate.open(request, response);
+    }
+}

@@ -1,0 +1,108 @@
+package io.quorate.api.http.server.filter;
+
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Protects against cross-site request forgery. CORS alone does not: a browser sends form posts and
+ * WebSocket handshakes without a preflight request. Immutable.
+ *
+ * <p>A request with an {@code Origin} header (RFC 6454) is allowed only if that origin is listed
+ * ({@code *} lists all), or is the server's own. After DNS rebinding a foreign page has the
+ * server's origin too, so without TLS the own origin counts only if its host is an IP address,
+ * {@code localhost} or a configured name.
+ *
+ * <p>As an interceptor it applies the list to gRPC, which a browser can send over HTTP/2 with TLS.
+ */
+public final class OriginPolicy implements ServerInterceptor {
+    private static final Metadata.Key<String> ORIGIN =
+            Metadata.Key.of("origin", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Pattern LOCALHOST_OR_IP =
+            Pattern.compile("localhost|\\d+(\\.\\d+){3}|\\[[\\p{XDigit}:.]+]");
+    private static final Pattern PORT = Pattern.compile(":\\d*$");
+    private static final Pattern DEFAULT_PORT = Pattern.compile("(http://.*):80|(https://.*):443");
+
+    static final String REJECTION_MESSAGE =
+            "requests from this origin are not allowed; list it in --cors as scheme://host:port";
+
+    private final boolean allowAll;
+    private final Set<String> listed;
+    private final Set<String> hostNames;
+
+    /**
+     * @param corsOrigins the values of {@code --cors}; empty if the flag is not set
+     * @param hostNames the configured names of this server, without ports
+     */
+    public OriginPolicy(Set<String> corsOrigins, Set<String> hostNames) {
+        this.allowAll = corsOrigins.contains("*");
+        this.listed = canonical(corsOrigins, OriginPolicy::canonical);
+        this.hostNames = canonical(hostNames, name -> name.toLowerCase(Locale.ROOT));
+    }
+
+    private static Set<String> canonical(Set<String> values, UnaryOperator<String> normalizer) {
+        return values.stream()
+                .filter(value -> !value.equals("*"))
+                .map(normalizer)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** Flags must name a port, while browsers omit the default one. */
+    private static String canonical(String origin) {
+        String lower = origin.toLowerCase(Locale.ROOT);
+        return DEFAULT_PORT.matcher(lower).matches()
+                ? lower.substring(0, lower.lastIndexOf(':'))
+                : lower;
+    }
+
+    /**
+     * Returns whether a request comes from a browser, including those that have no {@code Origin}:
+     * navigations, embedded resources and same-origin GET requests.
+     *
+     * @param headers returns the value for a lower-case header name, or an empty string
+     */
+    public static boolean isFromBrowser(UnaryOperator<String> headers) {
+        // Browsers send Sec-Fetch-Site to HTTPS and loopback addresses only.
+        return !headers.apply("origin").isEmpty()
+                || !headers.apply("sec-fetch-site").isEmpty()
+                || headers.apply("user-agent").startsWith("Mozilla/")
+                        && !headers.apply("accept-language").isEmpty();
+    }
+
+    boolean isListed(String origin) {
+        return allowAll || listed.contains(canonical(origin));
+    }
+
+    /**
+     * @param headers returns the value for a lower-case header name, or an empty string
+     */
+    boolean allows(UnaryOperator<String> headers, boolean tls) {
+        String origin = headers.apply("origin");
+        if (origin.isEmpty() || isListed(origin)) return true;
+        String host = headers.apply("host");
+        String name = PORT.matcher(host).replaceFirst("").toLowerCase(Locale.ROOT);
+        if (!tls && !LOCALHOST_OR_IP.matcher(name).matches() && !hostNames.contains(name)) {
+            return false;
+        }
+        // Behind a reverse proxy only the browser knows the server's origin.
+        return headers.apply("sec-fetch-site").equals("same-origin")
+                || canonical(origin).equals(canonical((tls ? "https://" : "http://") + host));
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        String origin = headers.get(ORIGIN);
+        if (origin == null || isListed(origin)) return next.startCall(call, headers);
+        call.close(Status.PERMISSION_DENIED.withDescription(REJECTION_MESSAGE), new Metadata());
+        return new ServerCall.Listener<>() {};
+    }
+}

@@ -1,0 +1,72 @@
+package io.quorate.api.http.server.filter;
+
+import io.helidon.http.Header;
+import io.helidon.http.HeaderNames;
+import io.helidon.http.HeaderValues;
+import io.helidon.http.Method;
+import io.helidon.http.Status;
+import io.helidon.webserver.http.Handler;
+import io.helidon.webserver.http.ServerRequest;
+import io.helidon.webserver.http.ServerResponse;
+
+import java.nio.charset.StandardCharsets;
+import java.util.function.UnaryOperator;
+
+/** Short answers with the headers that Go's HTTP server gives them, which probes compare with. */
+public final class PlainResponses {
+    public static final Header TEXT_PLAIN =
+            HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "text/plain; charset=utf-8");
+    public static final Header APPLICATION_JSON =
+            HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "application/json");
+    private static final Header NO_SNIFF =
+            HeaderValues.createCached("X-Content-Type-Options", "nosniff");
+    private static final Header ALLOW_GET = HeaderValues.createCached(HeaderNames.ALLOW, "GET");
+
+    private PlainResponses() {}
+
+    /** Answers for all paths that are not served (HT-17). */
+    public static void notFound(ServerRequest request, ServerResponse response) {
+        sendError(request, response, Status.NOT_FOUND_404, "404 page not found");
+    }
+
+    /** A page that can be got and nothing else, not even by HEAD (HT-01, HT-07). */
+    public static Handler getOnly(Handler handler) {
+        return (request, response) -> {
+            if (request.prologue().method().equals(Method.GET)) {
+                handler.handle(request, response);
+            } else {
+                response.header(ALLOW_GET);
+                sendError(request, response, Status.METHOD_NOT_ALLOWED_405, "Method Not Allowed");
+            }
+        };
+    }
+
+    /** Returns a lookup of the request's header values by name, with an empty string for none. */
+    public static UnaryOperator<String> headers(ServerRequest request) {
+        return name -> request.headers().first(HeaderNames.create(name)).orElse("");
+    }
+
+    /** A line of text that says what is wrong. */
+    public static void sendError(
+            ServerRequest request, ServerResponse response, Status status, String text) {
+        response.status(status);
+        sendText(request, response, text + "\n");
+    }
+
+    /** Plain text that browsers are not to take for anything else. */
+    public static void sendText(ServerRequest request, ServerResponse response, String text) {
+        response.header(TEXT_PLAIN);
+        response.header(NO_SNIFF);
+        send(request, response, text);
+    }
+
+    public static void send(ServerRequest request, ServerResponse response, String text) {
+        byte[] body = text.getBytes(StandardCharsets.UTF_8);
+        if (request.prologue().method().equals(Method.HEAD)) {
+            response.header(HeaderNames.CONTENT_LENGTH, Integer.toString(body.length));
+            response.send();
+        } else {
+            response.send(body);
+        }
+    }
+}

@@ -1,0 +1,28 @@
+package io.quorate.api.http.server.helidon;
+
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.helidon.common.socket.PeerInfo;
+import io.helidon.webserver.ConnectionContext;
+import io.quorate.api.http.ConnectionAttributes;
+
+import java.security.cert.Certificate;
+import java.util.List;
+
+/** The other end of a connection, as services see it. */
+public final class PeerAttributes {
+    private PeerAttributes() {}
+
+    public static Attributes of(ConnectionContext context) {
+        PeerInfo peer = context.remotePeer();
+        Attributes.Builder attributes =
+                Attributes.newBuilder()
+                        .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, peer.address())
+                        .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, context.localPeer().address())
+                        .set(ConnectionAttributes.ENCRYPTED, context.isSecure());
+        peer.tlsCertificates()
+                .map(List::<Certificate>of)
+                .ifPresent(chain -> attributes.set(ConnectionAttributes.CERTIFICATES, chain));
+        return attributes.build();
+    }
+}

@@ -1,0 +1,42 @@
+package io.quorate.api.http.server.helidon;
+
+import io.helidon.http.HttpPrologue;
+import io.helidon.webserver.CloseConnectionException;
+import io.helidon.webserver.ConnectionContext;
+import io.helidon.webserver.http1.Http1Config;
+import io.helidon.webserver.http1.Http1ConnectionListener;
+import io.helidon.webserver.http1.Http1ConnectionSelector;
+import io.helidon.webserver.spi.ServerConnectionSelector;
+
+/**
+ * A connection on which Helidon serves exactly one request. Our parsers decide where a request
+ * ends: should Helidon find the start of another one, it is stopped before routing it. Used by one
+ * thread.
+ */
+public abstract class SingleRequestContext extends ForwardingConnectionContext {
+    /** Helidon's HTTP/1.1, for contexts of this class only. */
+    public static final ServerConnectionSelector HTTP1 =
+            Http1ConnectionSelector.builder()
+                    .config(
+                            Http1Config.builder()
+                                    .addReceiveListener(new SecondRequestGuard())
+                                    .build())
+                    .build();
+
+    private boolean requestSeen;
+
+    public SingleRequestContext(ConnectionContext delegate) {
+        super(delegate);
+    }
+
+    private static final class SecondRequestGuard implements Http1ConnectionListener {
+        @Override
+        public void prologue(ConnectionContext connection, HttpPrologue prologue) {
+            SingleRequestContext context = (SingleRequestContext) connection;
+            if (context.requestSeen) {
+                throw new CloseConnectionException("unexpected second request");
+            }
+            context.requestSeen = true;
+        }
+    }
+}

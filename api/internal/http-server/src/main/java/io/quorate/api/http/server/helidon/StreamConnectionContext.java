@@ -1,0 +1,84 @@
+package io.quorate.api.http.server.helidon;
+
+import io.helidon.common.buffers.DataReader;
+import io.helidon.common.buffers.DataWriter;
+import io.helidon.common.socket.HelidonSocket;
+import io.helidon.common.socket.PeerInfo;
+import io.helidon.common.socket.SocketWriter;
+import io.helidon.webserver.ConnectionContext;
+import io.helidon.webserver.ListenerContext;
+import io.helidon.webserver.Router;
+
+import java.util.concurrent.ExecutorService;
+
+/** The context of a connection that no listener of Helidon's has accepted. */
+public final class StreamConnectionContext implements ConnectionContext {
+    private final HelidonSocket socket;
+    private final ListenerContext listener;
+    private final Router router;
+    private final DataReader reader;
+    private final DataWriter writer;
+
+    public StreamConnectionContext(HelidonSocket socket, ListenerContext listener, Router router) {
+        this.socket = socket;
+        this.listener = listener;
+        this.router = router;
+        this.reader = SocketReaders.of(socket);
+        this.writer = SocketWriter.create(socket);
+    }
+
+    @Override
+    public HelidonSocket serverSocket() {
+        return socket;
+    }
+
+    @Override
+    public DataReader dataReader() {
+        return reader;
+    }
+
+    @Override
+    public DataWriter dataWriter() {
+        return writer;
+    }
+
+    @Override
+    public ListenerContext listenerContext() {
+        return listener;
+    }
+
+    @Override
+    public ExecutorService executor() {
+        return listener.executor();
+    }
+
+    @Override
+    public Router router() {
+        return router;
+    }
+
+    @Override
+    public PeerInfo remotePeer() {
+        return socket.remotePeer();
+    }
+
+    @Override
+    public PeerInfo localPeer() {
+        return socket.localPeer();
+    }
+
+    @Override
+    public boolean isSecure() {
+        return socket.isSecure();
+    }
+
+    @Override
+    public String socketId() {
+        return socket.socketId();
+    }
+
+    @Override
+    public String childSocketId() {
+        return socket.childSocketId();
+    }
+}

@@ -1,0 +1,272 @@
+package io.quorate.api.http.server.http1;
+
+import io.helidon.http.DateTime;
+import io.quorate.api.http.HeaderFields;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.ResponseHead;
+import io.quorate.api.http.http2.SendBatch;
+import io.quorate.api.http.server.helidon.SocketSink;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/**
+ * The answer to one request of HTTP/1. The thread that gives it writes the socket, and is held up
+ * by a slow client; pieces that come in one {@link SendBatch} leave together.
+ */
+final class Http1ResponseWriter implements HttpResponseWriter {
+    private static final int MAX_BUFFERED_BYTES = 64 << 10;
+
+    /** Room for the date, and for what tells the length. */
+    private static final int GENERATED_HEADER_BYTES = 128;
+
+    private static final byte[] OK = ascii("HTTP/1.1 200 OK\r\n");
+    private static final byte[] DATE = ascii("Date: ");
+    private static final byte[] LENGTH = ascii("Content-Length: ");
+    private static final byte[] CHUNKED = ascii("Transfer-Encoding: chunked\r\n");
+    private static final byte[] CLOSE = ascii("Connection: close\r\n");
+    private static final byte[] CRLF = ascii("\r\n");
+    private static final byte[] LAST_CHUNK = ascii("0\r\n\r\n");
+    private static final byte[] CONTINUE = ascii("HTTP/1.1 100 Continue\r\n\r\n");
+    private static final byte[] EMPTY = {};
+
+    /** Such an answer has no body, not even an empty one. */
+    private static final int NO_CONTENT = 204;
+
+    private static final int SWITCHING_PROTOCOLS = 101;
+
+    private final SocketSink sink;
+    private final RequestHead request;
+    private final boolean closeConnection;
+    private final Runnable flushAction = this::flush;
+
+    /** Pieces that have not left yet; guarded by this, as is what follows. */
+    private byte[] buffer = {};
+
+    private int bufferedBytes;
+
+    /** Of an answer that has begun and of which nothing has left; null else. */
+    private ResponseHead pendingHead;
+
+    private byte[] extraHeaders = EMPTY;
+
+    /** Whether what goes on ends with the connection: nothing tells where its pieces end. */
+    private boolean closeDelimited;
+
+    private boolean started;
+    private boolean complete;
+    private boolean ended;
+
+    /**
+     * @param closeConnection whether the connection closes behind it
+     */
+    Http1ResponseWriter(SocketSink sink, RequestHead request, boolean closeConnection) {
+        this.sink = sink;
+        this.request = request;
+        this.closeConnection = closeConnection;
+    }
+
+    @Override
+    public synchronized void addHeaders(HeaderFields fields) {
+        byte[] combined =
+                Arrays.copyOf(extraHeaders, extraHeaders.length + fields.encodeHttp1().length);
+        System.arraycopy(
+                fields.encodeHttp1(),
+                0,
+                combined,
+                extraHeaders.length,
+                fields.encodeHttp1().length);
+        extraHeaders = combined;
+    }
+
+    @Override
+    public synchronized void send(ResponseHead pendingHead, byte[] body) {
+        if (started || ended) {
+            return;
+        }
+        started = true;
+        // All of it in one piece.
+        ensureCapacity(
+                pendingHead.fields().encodeHttp1().length
+                        + extraHeaders.length
+                        + body.length
+                        + GENERATED_HEADER_BYTES);
+        append(pendingHead);
+        if (pendingHead.status() != NO_CONTENT) {
+            append(LENGTH);
+            append(ascii(Integer.toString(body.length)));
+            append(CRLF);
+        }
+        append(CRLF);
+        if (!request.request().method().equals("HEAD")) {
+            append(body);
+        }
+        finish();
+    }
+
+    @Override
+    public synchronized void begin(ResponseHead pendingHead) {
+        this.pendingHead = pendingHead;
+        this.started = true;
+        this.closeDelimited = request.http10() || pendingHead.status() == SWITCHING_PROTOCOLS;
+    }
+
+    /** Whether the connection speaks something else from now on. */
+    synchronized boolean isUpgraded() {
+        return closeDelimited && !request.http10();
+    }
+
+    /** Tells a client that waits for it to send its body, unless it has its answer already. */
+    synchronized void sendContinue() {
+        if (!started && !ended) {
+            append(CONTINUE);
+            flush();
+        }
+    }
+
+    @Override
+    public synchronized void flushHead() {
+        appendPendingHead();
+        flush();
+    }
+
+    /** The head of an answer that goes on, unless it has left. */
+    private void appendPendingHead() {
+        if (pendingHead != null) {
+            append(pendingHead);
+            append(closeDelimited ? EMPTY : CHUNKED);
+            append(CRLF);
+            pendingHead = null;
+        }
+    }
+
+    @Override
+    public synchronized void write(byte[] bytes) {
+        if (ended) {
+            return;
+        }
+        appendPendingHead();
+        if (closeDelimited) {
+            append(bytes);
+        } else {
+            append(ascii(Integer.toHexString(bytes.length)));
+            append(CRLF);
+            append(bytes);
+            append(CRLF);
+        }
+        if (bufferedBytes > MAX_BUFFERED_BYTES) {
+            flush();
+        } else {
+            SendBatch.flush(flushAction);
+        }
+    }
+
+    @Override
+    public synchronized void end() {
+        if (ended) {
+            return;
+        }
+        if (pendingHead != null) {
+            append(pendingHead);
+            append(LENGTH);
+            append(ascii("0"));
+            append(CRLF);
+            append(CRLF);
+            pendingHead = null;
+        } else if (!closeDelimited) {
+            append(LAST_CHUNK);
+        }
+        finish();
+    }
+
+    private void finish() {
+        flush();
+        complete = true;
+        ended = true;
+        notifyAll();
+        if (closeConnection || closeDelimited) {
+            sink.close();
+        }
+    }
+
+    /** Always true: a client that does not keep up holds up the thread that writes. */
+    @Override
+    public boolean isReady() {
+        return true;
+    }
+
+    /**
+     * The connection ends: nothing more is sent of it.
+     *
+     * @return whether something else may be said instead, because no part of it has left
+     */
+    synchronized boolean abort() {
+        boolean canSendError = ended || !started || pendingHead != null;
+        ended = true;
+        return canSendError;
+    }
+
+    /** Whether nothing more will be sent. */
+    synchronized boolean isEnded() {
+        return ended;
+    }
+
+    /** Whether all of it has left. */
+    synchronized boolean isComplete() {
+        return complete;
+    }
+
+    synchronized void awaitEnd() throws InterruptedException {
+        while (!ended) {
+            wait();
+        }
+    }
+
+    private void append(ResponseHead pendingHead) {
+        append(pendingHead.status() == 200 ? OK : statusLine(pendingHead));
+        append(pendingHead.fields().encodeHttp1());
+        append(extraHeaders);
+        append(DATE);
+        append(DateTime.http1Bytes());
+        if (closeConnection && pendingHead.status() != SWITCHING_PROTOCOLS) {
+            append(CLOSE);
+        }
+    }
+
+    private void append(byte[] bytes) {
+        ensureCapacity(bytes.length);
+        System.arraycopy(bytes, 0, buffer, bufferedBytes, bytes.length);
+        bufferedBytes += bytes.length;
+    }
+
+    private void ensureCapacity(int length) {
+        if (buffer.length - bufferedBytes < length) {
+            int capacity =
+                    Math.max(2 * buffer.length, bufferedBytes + length + GENERATED_HEADER_BYTES);
+            buffer = Arrays.copyOf(buffer, capacity);
+        }
+    }
+
+    /** A client that has gone is found out by the reader, or by this. */
+    private synchronized void flush() {
+        if (bufferedBytes == 0) {
+            return; // a batch may end after the answer has, and another one be under way
+        }
+        try {
+            sink.write(buffer, 0, bufferedBytes);
+        } catch (IOException e) {
+            sink.close();
+        }
+        bufferedBytes = 0;
+    }
+
+    static byte[] statusLine(ResponseHead pendingHead) {
+        return ascii(
+                "HTTP/1.1 " + pendingHead.status() + " " + pendingHead.reasonPhrase() + "\r\n");
+    }
+
+    private static byte[] ascii(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+}

@@ -1,0 +1,83 @@
+package io.quorate.api.http.server.http2;
+
+import io.helidon.common.concurrency.limits.Limit;
+import io.helidon.webserver.ConnectionContext;
+import io.helidon.webserver.spi.ServerConnection;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.grpc.server.GrpcServer;
+import io.quorate.api.http.grpc.server.GrpcServerConnection;
+import io.quorate.api.http.server.helidon.PeerAttributes;
+import io.quorate.api.http.server.helidon.SocketInputBuffer;
+import io.quorate.api.http.server.helidon.SocketSink;
+
+import java.time.Duration;
+
+/**
+ * An HTTP/2 connection on a Helidon listener: Helidon's thread reads the socket and feeds our core,
+ * our core writes to the socket.
+ */
+final class HelidonHttp2Connection implements ServerConnection {
+    private final GrpcServer server;
+    private final HttpHandler httpHandler;
+    private final ConnectionContext context;
+    private final SocketSink sink;
+    private final long openedNanos = System.nanoTime();
+    private volatile GrpcServerConnection core;
+
+    /**
+     * @param httpHandler serves what is not gRPC
+     */
+    HelidonHttp2Connection(GrpcServer server, HttpHandler httpHandler, ConnectionContext context) {
+        this.server = server;
+        this.httpHandler = httpHandler;
+        this.context = context;
+        this.sink = new SocketSink(context.serverSocket());
+    }
+
+    @Override
+    public void handle(Limit limit) {
+        sink.setReaderThread(Thread.currentThread());
+        GrpcServerConnection connection =
+                server.open(sink, PeerAttributes.of(context), httpHandler);
+        core = connection;
+        SocketInputBuffer input =
+                new SocketInputBuffer(context.serverSocket(), context.dataReader());
+        try {
+            // Reads on after the connection has ended: returning would close the socket before the
+            // last frames, such as GOAWAY, are written. The sink is closed after them.
+            while (input.fill()) {
+                connection.receive(input.bytes(), input.from(), input.available());
+                input.consume(input.available());
+                connection.readComplete();
+            }
+        } finally {
+            sink.readingEnded();
+            connection.disconnected();
+        }
+    }
+
+    /**
+     * Zero once there was a request: a quiet watch is no idle connection, and keepalive finds the
+     * dead ones. Before it Helidon's timeout applies.
+     */
+    @Override
+    public Duration idleTime() {
+        GrpcServerConnection connection = core;
+        return connection != null && connection.hasReceivedRequest()
+                ? Duration.ZERO
+                : Duration.ofNanos(System.nanoTime() - openedNanos);
+    }
+
+    /** Helidon stops: first kindly, then at once. */
+    @Override
+    public void close(boolean interrupt) {
+        GrpcServerConnection connection = core;
+        if (connection == null) {
+            sink.close();
+        } else if (interrupt) {
+            connection.abort();
+        } else {
+            connection.stop();
+        }
+    }
+}

@@ -1,0 +1,190 @@
+package io.quorate.api.http.server.http2;
+
+import io.helidon.common.buffers.DataReader;
+import io.helidon.common.buffers.DataWriter;
+import io.helidon.common.concurrency.limits.Limit;
+import io.helidon.webserver.CloseConnectionException;
+import io.helidon.webserver.ConnectionContext;
+import io.helidon.webserver.spi.ServerConnectionSelector;
+import io.quorate.api.http.HttpRequest;
+import io.quorate.api.http.HttpRequestListener;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.server.helidon.SingleRequestContext;
+
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Set;
+
+/** One request of HTTP/2, as a connection of HTTP/1.1 that brings nothing else. */
+public final class RoutedHttp2Request extends SingleRequestContext implements HttpRequestListener {
+    private static final System.Logger LOG = System.getLogger("io.quorate.api.http.server");
+
+    /** Pieces of a body that Helidon has not read yet; above it the client waits. */
+    private static final int MAX_QUEUED_CHUNKS = 4;
+
+    private static final byte[] LAST_CHUNK = "0\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+    private static final Set<String> METHODS_WITHOUT_BODY =
+            Set.of("GET", "HEAD", "OPTIONS", "DELETE");
+
+    private final DataReader reader = DataReader.create(this::next);
+    private final RoutedResponseTranslator translator;
+
+    /** Whether the length of the body is not known before its end. */
+    private final boolean chunked;
+
+    /** Null once Helidon has it. */
+    private byte[] head;
+
+    // Guarded by this.
+    private final ArrayDeque<byte[]> body = new ArrayDeque<>();
+    private boolean ended;
+    private boolean lastChunkSent;
+    private boolean cancelled;
+    private boolean served;
+
+    public RoutedHttp2Request(
+            ConnectionContext connection, HttpRequest request, HttpResponseWriter response) {
+        super(connection);
+        boolean lengthUnknown = request.header("content-length").isEmpty();
+        this.ended = lengthUnknown && METHODS_WITHOUT_BODY.contains(request.method());
+        this.lastChunkSent = ended;
+        this.chunked = lengthUnknown && !ended;
+        this.head = encodeHead(request).getBytes(StandardCharsets.ISO_8859_1);
+        this.translator = new RoutedResponseTranslator(response, request.method().equals("HEAD"));
+    }
+
+    private String encodeHead(HttpRequest request) {
+        StringBuilder text = new StringBuilder(256);
+        text.append(request.method()).append(' ').append(request.path());
+        if (!request.query().isEmpty()) {
+            text.append('?').append(request.query());
+        }
+        text.append(" HTTP/1.1\r\n");
+        request.forEachHeader((name, value) -> {
+            // Expect concerns the client's connection, and interim responses are not forwarded.
+            if (!name.equals("expect")) text.append(name).append(": ").append(value).append("\r\n");
+        });
+        if (chunked) {
+            text.append("Transfer-Encoding: chunked\r\n");
+        }
+        return text.append("\r\n").toString();
+    }
+
+    /** Runs to the end of the answer. */
+    public void serve(ServerConnectionSelector http1, Limit limit) {
+        try {
+            http1.connection(this).handle(limit);
+        } catch (CloseConnectionException e) {
+            // So it ends: there is no further request.
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (RuntimeException e) {
+            LOG.log(Level.WARNING, "a page was not served to its end", e);
+        } finally {
+            synchronized (this) {
+                served = true;
+                body.clear();
+                notifyAll();
+            }
+            translator.finish();
+        }
+    }
+
+    // ---- what Helidon meets
+
+    @Override
+    public DataReader dataReader() {
+        return reader;
+    }
+
+    @Override
+    public DataWriter dataWriter() {
+        return translator;
+    }
+
+    private byte[] next() {
+        if (head != null) {
+            byte[] bytes = head;
+            head = null;
+            return bytes;
+        }
+        byte[] data = nextBodyChunk();
+        if (data == null || !chunked) {
+            return data;
+        }
+        if (data == LAST_CHUNK) {
+            return data;
+        }
+        byte[] size =
+                (Integer.toHexString(data.length) + "\r\n").getBytes(StandardCharsets.US_ASCII);
+        byte[] chunk = Arrays.copyOf(size, size.length + data.length + 2);
+        System.arraycopy(data, 0, chunk, size.length, data.length);
+        chunk[chunk.length - 2] = '\r';
+        chunk[chunk.length - 1] = '\n';
+        return chunk;
+    }
+
+    /** Waits for the next piece; null when the body is over, and with it the connection. */
+    private synchronized byte[] nextBodyChunk() {
+        while (body.isEmpty() && !ended && !cancelled) {
+            try {
+                wait();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new CloseConnectionException("interrupted", e);
+            }
+        }
+        if (cancelled) {
+            throw new CloseConnectionException("the client has gone");
+        }
+        notifyAll();
+        if (body.isEmpty() && chunked && !lastChunkSent) {
+            lastChunkSent = true;
+            return LAST_CHUNK;
+        }
+        return body.poll();
+    }
+
+    // ---- what the client does
+
+    @Override
+    public void onBody(byte[] bytes, int offset, int length) {
+        byte[] chunk = Arrays.copyOfRange(bytes, offset, offset + length);
+        synchronized (this) {
+            while (body.size() >= MAX_QUEUED_CHUNKS && !served && !cancelled) {
+                try {
+                    wait();
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                    return;
+                }
+            }
+            if (!served && !ended) {
+                body.add(chunk);
+                notifyAll();
+            }
+        }
+    }
+
+    @Override
+    public synchronized void onRequestEnd() {
+        ended = true;
+        notifyAll();
+    }
+
+    @Override
+    public void onWritable() {
+        // Helidon's thread waits in its write.
+    }
+
+    @Override
+    public void onCancel() {
+        translator.cancel();
+        synchronized (this) {
+            cancelled = true;
+            notifyAll();
+        }
+    }
+}

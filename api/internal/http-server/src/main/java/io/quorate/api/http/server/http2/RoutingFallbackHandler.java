@@ -1,0 +1,44 @@
+package io.quorate.api.http.server.http2;
+
+import io.helidon.common.concurrency.limits.FixedLimit;
+import io.helidon.common.concurrency.limits.Limit;
+import io.helidon.webserver.ConnectionContext;
+import io.helidon.webserver.spi.ServerConnectionSelector;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.HttpRequest;
+import io.quorate.api.http.HttpRequestListener;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.server.helidon.SingleRequestContext;
+
+/**
+ * What a connection of HTTP/2 serves beside gRPC: calls, and else what Helidon's routing has.
+ * Helidon meets each request of the latter as a connection of HTTP/1.1 that brings nothing else.
+ */
+final class RoutingFallbackHandler implements HttpHandler {
+    private static final ServerConnectionSelector HTTP1 = SingleRequestContext.HTTP1;
+    private static final Limit UNLIMITED = FixedLimit.create();
+
+    private final HttpHandler delegate;
+    private final ConnectionContext context;
+
+    RoutingFallbackHandler(HttpHandler delegate, ConnectionContext context) {
+        this.delegate = delegate;
+        this.context = context;
+    }
+
+    @Override
+    public boolean canHandle(HttpRequest request) {
+        return true;
+    }
+
+    @Override
+    public HttpRequestListener open(HttpRequest request, HttpResponseWriter response) {
+        response.addHeaders(DateHeader.now());
+        if (delegate.canHandle(request)) {
+            return delegate.open(request, response);
+        }
+        RoutedHttp2Request routed = new RoutedHttp2Request(context, request, response);
+        Thread.ofVirtual().name("page").start(() -> routed.serve(HTTP1, UNLIMITED));
+        return routed;
+    }
+}

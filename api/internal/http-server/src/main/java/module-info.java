@@ -1,0 +1,21 @@
+/** An address with TLS, gRPC and plain HTTP on it, for whatever is to be served there. */
+module io.quorate.api.http.server {
+    requires transitive io.helidon.webserver;
+    requires transitive io.quorate.api.http;
+    requires transitive io.quorate.api.common;
+    requires transitive io.quorate.api.tls;
+    requires io.helidon.common.concurrency.limits;
+    requires io.helidon.common.context;
+    requires io.helidon.common.socket;
+    requires io.helidon.common.task;
+    requires io.helidon.http;
+    requires io.helidon.http.encoding;
+    requires io.helidon.http.media;
+    requires jdk.management;
+
+    exports io.quorate.api.http.server;
+    exports io.quorate.api.http.server.accept;
+    exports io.quorate.api.http.server.filter;
+    exports io.quorate.api.http.server.helidon;
+    exports io.quorate.api.http.server.http2;
+}

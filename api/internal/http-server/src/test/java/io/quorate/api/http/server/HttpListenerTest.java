@@ -1,0 +1,183 @@
+package io.quorate.api.http.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.helidon.webserver.WebServerConfig;
+import io.helidon.webserver.http.HttpRouting;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.api.http.grpc.server.TrafficListener;
+import io.quorate.api.http.server.http2.GrpcEndpoint;
+import io.quorate.api.http.server.http2.Http2ConnectionSelector;
+import io.quorate.api.tls.SelfSignedCertificates;
+import io.quorate.api.tls.TlsConfig;
+import io.quorate.api.tls.TlsContexts;
+import io.quorate.api.tls.TlsPolicy;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocket;
+
+final class HttpListenerTest {
+    /** With Nagle's algorithm one answer in some hundred came 40 ms late. */
+    @Test
+    void tcpNoDelayIsEnabled() {
+        var config = HttpListener.builder(HttpRouting.builder()).buildPrototype();
+        assertTrue(config.connectionOptions().tcpNoDelay());
+    }
+
+    /** The web server only logs that; a member went on and said that it serves its clients. */
+    @Test
+    @Tag("EX-10")
+    void addressInUseFailsWithEtcdMessage() throws IOException {
+        try (ServerSocket occupied = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            String address = "127.0.0.1:" + occupied.getLocalPort();
+            MemberUrl url = MemberUrl.parse("http://" + address);
+            ConfigException error =
+                    assertThrows(
+                            ConfigException.class,
+                            () ->
+                                    HttpListener.start(
+                                            url,
+                                            HttpRouting.builder(),
+                                            Optional.empty(),
+                                            false,
+                                            config -> {}));
+            assertEquals(
+                    "listen tcp " + address + ": bind: address already in use", error.getMessage());
+        }
+    }
+
+    @Test
+    @Tag("HT-23")
+    @Timeout(60)
+    void clientWithIncompleteRequestHeadIsDisconnected() throws Exception {
+        assertEquals(Duration.ofMinutes(5), HttpListener.READ_HEADER_TIMEOUT);
+        MemberUrl ephemeral = MemberUrl.parse("http://127.0.0.1:0");
+        try (HttpListener listener =
+                        HttpListener.start(
+                                ephemeral,
+                                HttpRouting.builder()
+                                        .get("/", (ignored, response) -> response.send("ok")),
+                                Optional.of(HttpHandler.NONE),
+                                Optional.empty(),
+                                false,
+                                Duration.ofMillis(1500),
+                                config -> {});
+                Socket slow = new Socket("127.0.0.1", listener.boundUrl().port());
+                Socket fast = new Socket("127.0.0.1", listener.boundUrl().port())) {
+            slow.setSoTimeout(50_000);
+            fast.setSoTimeout(50_000);
+            for (int request = 0; request < 2; request++) {
+                // Between two requests one may wait.
+                if (request == 1) assertEquals(-1, slow.getInputStream().read());
+                write(fast, "GET / HTTP/1.1\r\nHost: x\r\n\r\n");
+                if (request == 0) write(slow, "GET / HTTP/1.1\r\nHost: x\r\n");
+                assertEquals("HTTP/1.1 200 OK\r\n", firstLine(fast));
+            }
+        }
+    }
+
+    /** Helidon discards a write that precedes the TLS handshake. */
+    @Test
+    @Timeout(60)
+    void grpcOnlyTlsListenerSendsItsSettingsFirst(@TempDir Path directory) throws Exception {
+        try (GrpcOnlyServer server = new GrpcOnlyServer(directory);
+                SSLSocket socket = server.connect("TLSv1.3")) {
+            byte[] header = socket.getInputStream().readNBytes(9);
+            assertEquals(4, header[3], "frame type SETTINGS");
+            assertEquals(0, header[4], "the server's own, not an acknowledgement");
+        }
+    }
+
+    @Test
+    @Timeout(60)
+    void renegotiationClosesTheConnection(@TempDir Path directory) throws Exception {
+        try (GrpcOnlyServer server = new GrpcOnlyServer(directory);
+                SSLSocket socket = server.connect("TLSv1.2")) {
+            socket.getInputStream().readNBytes(9);
+            try {
+                socket.startHandshake();
+                socket.getInputStream().readAllBytes();
+            } catch (SSLException | SocketException e) {
+                // Closed during the handshake. A connection that stays open times out instead.
+            }
+        }
+    }
+
+    /** A TLS listener that serves nothing but gRPC. */
+    private static final class GrpcOnlyServer implements AutoCloseable {
+        private final TlsContexts tls;
+        private final HttpListener listener;
+        private GrpcEndpoint endpoint;
+
+        GrpcOnlyServer(Path directory) throws Exception {
+            var pair = SelfSignedCertificates.loadOrGenerate(directory, List.of("127.0.0.1"), 1);
+            tls = new TlsContexts(TlsConfig.of(pair), TlsPolicy.DEFAULT);
+            listener =
+                    HttpListener.start(
+                            MemberUrl.parse("https://127.0.0.1:0"),
+                            HttpRouting.builder(),
+                            Optional.empty(),
+                            Optional.of(tls),
+                            false,
+                            this::install);
+        }
+
+        private void install(WebServerConfig.Builder config) {
+            endpoint =
+                    GrpcEndpoint.install(
+                            config, List.of(), GrpcServerSettings.DEFAULTS, TrafficListener.NONE);
+        }
+
+        /** Connects, and sends the client preface with an empty SETTINGS frame. */
+        SSLSocket connect(String protocol) throws IOException {
+            int port = listener.boundUrl().port();
+            var socket =
+                    (SSLSocket) tls.client().getSocketFactory().createSocket("127.0.0.1", port);
+            socket.setEnabledProtocols(new String[] {protocol});
+            socket.setSoTimeout(30_000);
+            write(socket, Http2ConnectionSelector.PREFACE + "\0\0\0\4\0\0\0\0\0");
+            return socket;
+        }
+
+        @Override
+        public void close() {
+            listener.close();
+            endpoint.close();
+        }
+    }
+
+    /** The first line of an answer, of which the rest is read too. */
+    private static String firstLine(Socket socket) throws IOException {
+        StringBuilder response = new StringBuilder();
+        while (!response.toString().endsWith("\r\n\r\nok")) {
+            int next = socket.getInputStream().read();
+            if (next < 0) return response + " and the end";
+            response.append((char) next);
+        }
+        return response.substring(0, response.indexOf("\n") + 1);
+    }
+
+    private static void write(Socket socket, String text) throws IOException {
+        socket.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
+    }
+}

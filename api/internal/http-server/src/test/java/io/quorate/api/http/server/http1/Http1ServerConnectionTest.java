@@ -1,0 +1,344 @@
+package io.quorate.api.http.server.http1;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.helidon.common.concurrency.limits.FixedLimit;
+import io.helidon.webserver.http.HttpRouting;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.HeaderFields;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.HttpRequest;
+import io.quorate.api.http.HttpRequestListener;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.ResponseHead;
+import io.quorate.api.http.server.HttpListener;
+import io.quorate.api.http.server.filter.ConnectionCloseFilter;
+import io.quorate.api.http.server.helidon.StreamConnectionContext;
+import io.quorate.api.http.server.helidon.StreamSocket;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** What a client of HTTP/1 sends and gets, byte by byte. */
+@Timeout(60)
+final class Http1ServerConnectionTest {
+    private static final ResponseHead OK = new ResponseHead(200, HeaderFields.of("Kind", "call"));
+
+    private static final ResponseHead SWITCHING_PROTOCOLS =
+            new ResponseHead(101, HeaderFields.of("Kind", "call"));
+
+    private static final EchoHandler ECHO = new EchoHandler();
+    private static HttpListener listener;
+    private Socket socket;
+
+    /**
+     * Below {@code /call}: answers a request with its body, at {@code /call/live} and {@code
+     * /call/switch} each piece as it comes.
+     */
+    private static final class EchoHandler implements HttpHandler {
+        final CountDownLatch cancelled = new CountDownLatch(1);
+
+        @Override
+        public boolean canHandle(HttpRequest request) {
+            return request.path().startsWith("/call");
+        }
+
+        @Override
+        public HttpRequestListener open(HttpRequest request, HttpResponseWriter response) {
+            boolean switched = request.path().equals("/call/switch");
+            boolean streaming = switched || request.path().equals("/call/live");
+            if (streaming) response.begin(switched ? SWITCHING_PROTOCOLS : OK);
+            return new HttpRequestListener() {
+                private String text = "";
+
+                @Override
+                public void onBody(byte[] bytes, int offset, int length) {
+                    String chunk = new String(bytes, offset, length, StandardCharsets.US_ASCII);
+                    if (streaming) {
+                        response.write(chunk.getBytes(StandardCharsets.US_ASCII));
+                        if (chunk.equals("stop")) response.end();
+                    } else {
+                        text += chunk;
+                    }
+                }
+
+                @Override
+                public void onRequestEnd() {
+                    if (streaming) {
+                        response.end();
+                    } else if (!text.equals("wait")) {
+                        response.send(OK, text.getBytes(StandardCharsets.US_ASCII));
+                    }
+                }
+
+                @Override
+                public void onWritable() {}
+
+                @Override
+                public void onCancel() {
+                    cancelled.countDown();
+                }
+            };
+        }
+    }
+
+    @BeforeAll
+    static void startListener() {
+        HttpRouting.Builder routing =
+                HttpRouting.builder()
+                        .addFilter(new ConnectionCloseFilter())
+                        .any("/deaf", (request, response) -> response.send("what?"))
+                        .any(
+                                "/page",
+                                (request, response) -> {
+                                    byte[] body = request.content().inputStream().readAllBytes();
+                                    response.send(
+                                            "<"
+                                                    + new String(body, StandardCharsets.US_ASCII)
+                                                    + ">");
+                                });
+        listener =
+                HttpListener.start(
+                        MemberUrl.parse("http://127.0.0.1:0"),
+                        routing,
+                        Optional.of(ECHO),
+                        Optional.empty(),
+                        false,
+                        config -> {});
+    }
+
+    @AfterAll
+    static void stop() {
+        listener.close();
+    }
+
+    @BeforeEach
+    void connect() throws IOException {
+        socket = new Socket("127.0.0.1", listener.boundUrl().port());
+        socket.setSoTimeout(30_000);
+    }
+
+    @AfterEach
+    void disconnect() throws IOException {
+        socket.close();
+    }
+
+    private void send(String text) throws IOException {
+        socket.getOutputStream().write(text.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    /** What comes until it ends so, with the date left out. */
+    private String readUntil(String end) throws IOException {
+        StringBuilder text = new StringBuilder();
+        while (!text.toString().endsWith(end)) {
+            int next = socket.getInputStream().read();
+            if (next < 0) return text + " and the end";
+            text.append((char) next);
+        }
+        return text.toString().replaceAll("Date: [^\r]*\r\n", "");
+    }
+
+    private String readAll() throws IOException {
+        byte[] all = socket.getInputStream().readAllBytes();
+        return new String(all, StandardCharsets.ISO_8859_1).replaceAll("Date: [^\r]*\r\n", "");
+    }
+
+    private static String okResponse(String body) {
+        return "HTTP/1.1 200 OK\r\nKind: call\r\nContent-Length: %d\r\n\r\n%s"
+                .formatted(body.length(), body);
+    }
+
+    private static String post(String path, String body) {
+        return "POST %s HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s"
+                .formatted(path, body.length(), body);
+    }
+
+    @Test
+    void connectionServesHandlerAndRoutedRequests() throws IOException {
+        send(post("/call", "one"));
+        assertEquals(okResponse("one"), readUntil("one"));
+        send(post("/page", "two"));
+        assertTrue(readUntil("<two>").startsWith("HTTP/1.1 200 OK\r\n"));
+        send("\r\n" + post("/call", "three"));
+        assertEquals(okResponse("three"), readUntil("three"));
+        send("POST /page HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
+        send("2;x=y\r\nfo\r\n2\r\nur\r\n0\r\nTrailer: x\r\n\r\n");
+        assertTrue(readUntil("<four>").startsWith("HTTP/1.1 200 OK\r\n"));
+        send("GET /page HTTP/1.1\r\nHost: x\r\n\r\n");
+        assertTrue(readUntil("<>").startsWith("HTTP/1.1 200 OK\r\n"));
+        send("HEAD /call HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+        assertEquals(
+                "HTTP/1.1 200 OK\r\nKind: call\r\nConnection: close\r\nContent-Length: 0\r\n\r\n",
+                readAll());
+    }
+
+    @Test
+    void pipelinedRequestsGetResponsesInOrder() throws IOException {
+        send(post("/call", "1") + post("/page", "2") + post("/call", "3"));
+        assertEquals(okResponse("1"), readUntil("1\r\n\r\n1"));
+        readUntil("<2>");
+        assertEquals(okResponse("3"), readUntil("\r\n\r\n3"));
+    }
+
+    @Test
+    void requestAndResponseBodiesAreFullDuplex() throws IOException {
+        send("POST /call/live HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
+        send("3\r\none\r\n");
+        assertEquals(
+                "HTTP/1.1 200 OK\r\nKind: call\r\nTransfer-Encoding: chunked\r\n\r\n3\r\none\r\n",
+                readUntil("one\r\n"));
+        send("3\r\ntwo\r\n");
+        assertEquals("3\r\ntwo\r\n", readUntil("two\r\n"));
+        send("0\r\n\r\n");
+        assertEquals("0\r\n\r\n", readUntil("0\r\n\r\n"));
+        send(post("/call", "next"));
+        assertEquals(okResponse("next"), readUntil("next"));
+    }
+
+    @Test
+    void responseMayEndBeforeRequestBody() throws IOException {
+        send("POST /call/live HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
+        send("4\r\nstop\r\n");
+        readUntil("\r\n0\r\n\r\n");
+        send("4\r\nmore\r\n0\r\n\r\n" + post("/call", "next"));
+        assertEquals(okResponse("next"), readUntil("next"));
+    }
+
+    @Test
+    void disconnectIsDetectedWhileResponseIsPending() throws Exception {
+        send(post("/call", "wait"));
+        socket.close();
+        ECHO.cancelled.await();
+    }
+
+    @Test
+    void expectContinueGetsInterimResponse() throws IOException {
+        send("POST /call HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n");
+        assertEquals("HTTP/1.1 100 Continue\r\n\r\n", readUntil("\r\n\r\n"));
+        send("ok");
+        assertEquals(okResponse("ok"), readUntil("ok"));
+    }
+
+    @Test
+    void routeMayLeaveRequestBodyUnread() throws IOException {
+        send(post("/deaf", "one"));
+        readUntil("what?");
+        send("POST /deaf HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 4\r\n\r\n");
+        readUntil("what?");
+        send("two\n" + post("/call", "three"));
+        assertEquals(okResponse("three"), readUntil("three"));
+    }
+
+    /** Or it would be reset under a client that still sends, which then reads no answer. */
+    @Test
+    void bodyIsDrainedBeforeConnectionCloses() throws IOException {
+        send("POST /deaf HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 3\r\n\r\n");
+        readUntil("what?");
+        for (String chunk : "one".split("")) send(chunk);
+        assertEquals("", readAll());
+    }
+
+    @Test
+    void handlerMaySwitchProtocols() throws IOException {
+        send("GET /call/switch HTTP/1.1\r\nHost: x\r\n\r\nhello");
+        assertEquals(
+                "HTTP/1.1 101 Switching Protocols\r\nKind: call\r\n\r\nhello", readUntil("hello"));
+        send("stop");
+        assertEquals("stop", readAll());
+    }
+
+    /** When a connection was idle for long, or the server stops, just as a request comes. */
+    @Test
+    void receivedRequestIsServedDuringGracefulClose() throws Exception {
+        var input =
+                new ByteArrayInputStream(post("/call", "one").getBytes(StandardCharsets.US_ASCII));
+        var output = new ByteArrayOutputStream();
+        var connection = new AtomicReference<Http1ServerConnection>();
+        HttpHandler handler =
+                new HttpHandler() {
+                    @Override
+                    public boolean canHandle(HttpRequest request) {
+                        connection.get().close(false);
+                        return true;
+                    }
+
+                    @Override
+                    public HttpRequestListener open(
+                            HttpRequest request, HttpResponseWriter response) {
+                        return ECHO.open(request, response);
+                    }
+                };
+        try (ReadHeaderTimeout headerTimeout = new ReadHeaderTimeout(Duration.ofMinutes(1))) {
+            var context = new StreamConnectionContext(new StreamSocket(input, output), null, null);
+            connection.set(new Http1ServerConnection(context, handler, null, headerTimeout));
+            connection.get().handle(FixedLimit.create());
+        }
+        assertTrue(output.toString(StandardCharsets.US_ASCII).endsWith("\r\n\r\none"));
+    }
+
+    /** Health checks of proxies speak it. */
+    @Test
+    void http10ClientsAreServed() throws IOException {
+        send("GET /page HTTP/1.0\r\n\r\n");
+        assertTrue(readAll().endsWith("\r\n\r\n<>"));
+        connect();
+        send("POST /call/live HTTP/1.0\r\nContent-Length: 3\r\n\r\nabc");
+        assertEquals("HTTP/1.1 200 OK\r\nKind: call\r\nConnection: close\r\n\r\nabc", readAll());
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "400 Bad Request|nonsense",
+                "400 Bad Request|GET /page HTTP/1.1",
+                "400 Bad Request|GET /page HTTP/1.1~Host: x~Host: y",
+                "400 Bad Request|GET /page HTTP/1.1~Host: x~ folded: y",
+                "400 Bad Request|GET /page HTTP/1.1~Host: x~Space : y",
+                "400 Bad Request|POST /call HTTP/1.1~Host: x~Content-Length: 1~Content-Length: 2",
+                "400 Bad Request|POST /call HTTP/1.1~Host: x~Content-Length: +1",
+                "400 Bad Request|POST /call HTTP/1.1~Host: x~Content-Length: 1~Transfer-Encoding:"
+                        + " chunked",
+                "400 Bad Request|POST /call HTTP/1.1~Host: x~Transfer-Encoding: chunked~~x",
+                "400 Bad Request|POST /call HTTP/1.1~Host: x~Content-Length:",
+                "400 Bad Request|POST /call HTTP/1.0~Transfer-Encoding: chunked",
+                "400 Bad Request|POST /call HTTP/1.1~Host: x~Transfer-Encoding: chunked~~ 0",
+                "400 Bad Request|POST /call HTTP/1.1~Host: x~Transfer-Encoding: chunked~~0;a\fb",
+                "501 Not Implemented|POST /call HTTP/1.1~Host: x~Transfer-Encoding:"
+                        + " chun~Transfer-Encoding: ked",
+                "501 Not Implemented|POST /call HTTP/1.1~Host: x~Transfer-Encoding: gzip, chunked",
+                "505 HTTP Version Not Supported|GET /page HTTP/1.2~Host: x",
+            })
+    void ambiguousRequestIsRejected(String status, String head) throws IOException {
+        send(head.replace("~", "\r\n") + "\r\n\r\n");
+        assertEquals(
+                "HTTP/1.1 "
+                        + status
+                        + "\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n"
+                        + status,
+                readAll());
+    }
+
+    @Test
+    void oversizedHeadReturns431() throws IOException {
+        send("GET /page HTTP/1.1\r\nX: " + "x".repeat(70_000));
+        assertTrue(readUntil("\r\n").startsWith("HTTP/1.1 431 "));
+    }
+}

@@ -1,0 +1,100 @@
+package io.quorate.api.http.server.http2;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** A TCP relay in front of a server: counts connections and cuts them without a word. */
+final class CountingTcpProxy implements AutoCloseable {
+    private final ServerSocket listener;
+    private final int targetPort;
+    private final AtomicInteger accepted = new AtomicInteger();
+    private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+
+    CountingTcpProxy(int targetPort) throws IOException {
+        this.targetPort = targetPort;
+        this.listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        Thread.ofPlatform().daemon().name("relay").start(this::accept);
+    }
+
+    int port() {
+        return listener.getLocalPort();
+    }
+
+    int accepted() {
+        return accepted.get();
+    }
+
+    private void accept() {
+        try {
+            while (true) {
+                Socket client = listener.accept();
+                accepted.incrementAndGet();
+                connect(client);
+            }
+        } catch (IOException e) {
+            resetConnections();
+        }
+    }
+
+    private void connect(Socket client) throws IOException {
+        Socket server = new Socket();
+        try {
+            server.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), targetPort));
+        } catch (IOException e) {
+            // Nobody listens there any more: the client sees the same.
+            client.close();
+            return;
+        }
+        server.setTcpNoDelay(true);
+        client.setTcpNoDelay(true);
+        sockets.add(client);
+        sockets.add(server);
+        pump(client, server);
+        pump(server, client);
+    }
+
+    private static void pump(Socket from, Socket to) {
+        Thread.ofPlatform()
+                .daemon()
+                .start(() -> {
+                    try (from;
+                            to) {
+                        InputStream in = from.getInputStream();
+                        OutputStream out = to.getOutputStream();
+                        byte[] buffer = new byte[65_536];
+                        for (int count = in.read(buffer); count > 0; count = in.read(buffer)) {
+                            out.write(buffer, 0, count);
+                        }
+                    } catch (IOException e) {
+                        // One side has gone; closing the other is all there is to do.
+                    }
+                });
+    }
+
+    /** Resets every connection: neither GOAWAY nor RST_STREAM nor FIN. */
+    void resetConnections() {
+        for (Socket socket : sockets) {
+            try {
+                socket.setSoLinger(true, 0);
+                socket.close();
+            } catch (IOException e) {
+                // It was closed already.
+            }
+        }
+        sockets.clear();
+    }
+
+    @Override
+    public void close() throws IOException {
+        listener.close();
+        resetConnections();
+    }
+}

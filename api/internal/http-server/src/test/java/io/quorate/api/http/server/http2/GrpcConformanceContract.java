@@ -1,0 +1,764 @@
+package io.quorate.api.http.server.http2;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptors;
+import io.grpc.Context;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import io.grpc.stub.StreamObserver;
+import io.quorate.api.http.grpc.server.GrpcServerSettings;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * What a gRPC server must be able to do, asked by grpc-java's Netty client (and by raw frames where
+ * no client would say such a thing). Runs on our mount, on stock Helidon and on grpc-java's own
+ * server, the oracle: a probe the oracle fails is a wrong probe.
+ */
+@Timeout(120)
+abstract class GrpcConformanceContract {
+    /** A server under probe. */
+    interface Server extends AutoCloseable {
+        int port();
+
+        /** Begins a graceful stop: GOAWAY, open calls may end. */
+        void stop(Duration gracePeriod);
+
+        @Override
+        void close();
+    }
+
+    static final int MAX_MESSAGE_BYTES = 2 << 20;
+    private static final long WAIT_SECONDS = 60;
+
+    final ConformanceService service = new ConformanceService();
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    Server server;
+    CountingTcpProxy proxy;
+    ManagedChannel channel;
+
+    abstract Server start(ConformanceService service, GrpcServerSettings settings) throws Exception;
+
+    @BeforeEach
+    void open() throws Exception {
+        server = start(service, GrpcServerSettings.DEFAULTS.withMaxMessageBytes(MAX_MESSAGE_BYTES));
+        proxy = new CountingTcpProxy(server.port());
+        channel = newChannel();
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        channels.forEach(ManagedChannel::shutdownNow);
+        service.gate.release(1_000_000);
+        proxy.close();
+        server.close();
+    }
+
+    ManagedChannel newChannel() {
+        ManagedChannel created =
+                NettyChannelBuilder.forAddress("127.0.0.1", proxy.port())
+                        .usePlaintext()
+                        .disableRetry()
+                        .maxInboundMessageSize(64 << 20)
+                        .build();
+        channels.add(created);
+        return created;
+    }
+
+    byte[] call(MethodDescriptor<byte[], byte[]> method, byte[] request) {
+        return ClientCalls.blockingUnaryCall(
+                channel,
+                method,
+                CallOptions.DEFAULT.withDeadlineAfter(WAIT_SECONDS, TimeUnit.SECONDS),
+                request);
+    }
+
+    String call(String command) {
+        return ConformanceService.text(
+                call(ConformanceService.DO, ConformanceService.bytes(command)));
+    }
+
+    Status failure(String command) {
+        return assertThrows(StatusRuntimeException.class, () -> call(command)).getStatus();
+    }
+
+    CompletableFuture<byte[]> callAsync(
+            MethodDescriptor<byte[], byte[]> method, String command, CallOptions options) {
+        CompletableFuture<byte[]> result = new CompletableFuture<>();
+        ClientCalls.asyncUnaryCall(
+                channel.newCall(method, options),
+                ConformanceService.bytes(command),
+                new StreamObserver<>() {
+                    @Override
+                    public void onNext(byte[] message) {
+                        result.complete(message);
+                    }
+
+                    @Override
+                    public void onError(Throwable t) {
+                        result.completeExceptionally(t);
+                    }
+
+                    @Override
+                    public void onCompleted() {}
+                });
+        return result;
+    }
+
+    CompletableFuture<byte[]> callAsync(String command) {
+        return callAsync(
+                ConformanceService.DO,
+                command,
+                CallOptions.DEFAULT.withDeadlineAfter(WAIT_SECONDS, TimeUnit.SECONDS));
+    }
+
+    /** Waits for the service to note this event; others are skipped. */
+    void awaitEvent(String event) throws InterruptedException {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
+        while (true) {
+            String next = service.events.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+            if (next == null) {
+                fail("the service never noted: " + event);
+            }
+            if (next.equals(event)) {
+                return;
+            }
+        }
+    }
+
+    private static StatusRuntimeException failureOf(CompletableFuture<?> call) {
+        var thrown =
+                assertThrows(
+                        java.util.concurrent.ExecutionException.class,
+                        () -> call.get(WAIT_SECONDS, TimeUnit.SECONDS));
+        return (StatusRuntimeException) thrown.getCause();
+    }
+
+    private void assertConnectionSurvived() {
+        assertEquals("still here", call("still here"));
+        assertEquals(1, proxy.accepted(), "connections the client needed");
+    }
+
+    // ---- answers
+
+    @Test
+    void unaryCallReturnsResponse() {
+        assertEquals("hello", call("hello"));
+        assertEquals("", call(""));
+    }
+
+    @Test
+    void statusReachesTheClient() {
+        Status status = failure("status:11:etcdserver: mvcc: required revision has been compacted");
+        assertEquals(Status.Code.OUT_OF_RANGE, status.getCode());
+        assertEquals(
+                "etcdserver: mvcc: required revision has been compacted", status.getDescription());
+        assertConnectionSurvived();
+    }
+
+    @Test
+    void statusMessageIsPercentEncoded() {
+        Status status = failure("status:3:été 100% \n two, 日本");
+        assertEquals("été 100% \n two, 日本", status.getDescription());
+    }
+
+    @Test
+    void handlerExceptionReturnsUnknown() {
+        assertEquals(Status.Code.UNKNOWN, failure("boom").getCode());
+        assertConnectionSurvived();
+    }
+
+    @Test
+    void unknownMethodsAreUnimplemented() {
+        for (String name : List.of("probe.Probe/Nope", "no.such.Service/Do")) {
+            var method = ConformanceService.DO.toBuilder().setFullMethodName(name).build();
+            var thrown =
+                    assertThrows(
+                            StatusRuntimeException.class,
+                            () -> call(method, ConformanceService.bytes("x")));
+            assertEquals(Status.Code.UNIMPLEMENTED, thrown.getStatus().getCode());
+        }
+        assertConnectionSurvived();
+    }
+
+    @Test
+    void metadataRoundTrips() {
+        Metadata metadata = new Metadata();
+        metadata.put(ConformanceService.ECHO, "to and fro");
+        metadata.put(ConformanceService.ECHO_BIN, new byte[] {1, 2, (byte) 250, 0});
+        AtomicReference<Metadata> headers = new AtomicReference<>();
+        AtomicReference<Metadata> trailers = new AtomicReference<>();
+        var intercepted =
+                ClientInterceptors.intercept(
+                        channel,
+                        MetadataUtils.newAttachHeadersInterceptor(metadata),
+                        MetadataUtils.newCaptureMetadataInterceptor(headers, trailers));
+        byte[] seen =
+                ClientCalls.blockingUnaryCall(
+                        intercepted,
+                        ConformanceService.DO,
+                        CallOptions.DEFAULT,
+                        ConformanceService.bytes("context"));
+        assertEquals("to and fro", ConformanceService.text(seen), "seen through the Context");
+        assertEquals("to and fro", headers.get().get(ConformanceService.ECHO));
+        assertArrayEquals(
+                new byte[] {1, 2, (byte) 250, 0}, headers.get().get(ConformanceService.ECHO_BIN));
+    }
+
+    @Test
+    void trailersAccompanyStatus() {
+        var thrown = assertThrows(StatusRuntimeException.class, () -> call("trailers"));
+        assertEquals("why", thrown.getStatus().getDescription());
+        assertEquals("in trailers", thrown.getTrailers().get(ConformanceService.ECHO));
+        assertArrayEquals(
+                new byte[] {0, (byte) 200, 7},
+                thrown.getTrailers().get(ConformanceService.ECHO_BIN));
+    }
+
+    // ---- deadlines, cancel, disconnect
+
+    @Test
+    void deadlineIsInTheContext() {
+        long remaining = Long.parseLong(call("deadline"));
+        assertTrue(
+                remaining > 0 && remaining <= WAIT_SECONDS * 1000,
+                "milliseconds left: " + remaining);
+    }
+
+    @Test
+    void expiredDeadlineCancelsHandler() throws Exception {
+        // So that there is a connection before the deadline runs.
+        call("hello");
+        var call =
+                callAsync(
+                        ConformanceService.DO,
+                        "hang",
+                        CallOptions.DEFAULT.withDeadlineAfter(2, TimeUnit.SECONDS));
+        assertEquals(Status.Code.DEADLINE_EXCEEDED, failureOf(call).getStatus().getCode());
+        awaitEvent("cancelled");
+        assertConnectionSurvived();
+    }
+
+    @Test
+    void clientCancelReachesTheHandler() throws Exception {
+        Context.CancellableContext context = Context.current().withCancellation();
+        var call = new AtomicReference<CompletableFuture<byte[]>>();
+        context.run(() -> call.set(callAsync("hang")));
+        awaitEvent("hanging");
+        context.cancel(null);
+        awaitEvent("cancelled");
+        assertEquals(Status.Code.CANCELLED, failureOf(call.get()).getStatus().getCode());
+        assertConnectionSurvived();
+    }
+
+    @Test
+    void clientCancelReachesAnOpenStream() throws Exception {
+        BidiCall stream = new BidiCall(channel);
+        stream.send("a");
+        stream.awaitMessages(1);
+        stream.call.cancel("enough", null);
+        awaitEvent("cancelled");
+        assertConnectionSurvived();
+    }
+
+    @Test
+    void lostConnectionCancelsItsCalls() throws Exception {
+        BidiCall stream = new BidiCall(channel);
+        stream.send("a");
+        stream.awaitMessages(1);
+        callAsync("hang");
+        awaitEvent("hanging");
+        proxy.resetConnections();
+        awaitEvent("cancelled");
+        awaitEvent("cancelled");
+    }
+
+    @Test
+    void callCompletesAfterGracefulChannelShutdown() throws Exception {
+        var call = callAsync("gate");
+        assertTrue(service.arrived.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS));
+        channel.shutdown();
+        service.gate.release();
+        assertEquals("through", ConformanceService.text(call.get(WAIT_SECONDS, TimeUnit.SECONDS)));
+    }
+
+    // ---- sizes
+
+    @Test
+    void largeResponsesArrive() {
+        for (int size : new int[] {1 << 20, 4 << 20, 10 << 20}) {
+            byte[] response = call(ConformanceService.DO, ConformanceService.bytes("big:" + size));
+            assertArrayEquals(ConformanceService.random(size), response);
+        }
+        assertConnectionSurvived();
+    }
+
+    @Test
+    void requestsUpToTheLimitArrive() {
+        for (int size : new int[] {0, 1, 16_379, 16_384, 100_000, 1_500_000, MAX_MESSAGE_BYTES}) {
+            assertEquals(
+                    "" + size,
+                    ConformanceService.text(
+                            call(ConformanceService.LENGTH, ConformanceService.random(size))));
+        }
+        assertConnectionSurvived();
+    }
+
+    @Test
+    @Tag("GS-04")
+    void largerRequestIsResourceExhausted() {
+        for (int size : new int[] {MAX_MESSAGE_BYTES + 1, 10 << 20}) {
+            var thrown =
+                    assertThrows(
+                            StatusRuntimeException.class,
+                            () -> call(ConformanceService.LENGTH, new byte[size]));
+            assertEquals(
+                    Status.Code.RESOURCE_EXHAUSTED,
+                    thrown.getStatus().getCode(),
+                    thrown.getStatus()::toString);
+        }
+        assertConnectionSurvived();
+    }
+
+    @Test
+    @Tag("GS-16")
+    void compressedRequestsAreRead() {
+        for (int size : new int[] {100, 100_000, 1_000_000}) {
+            byte[] response =
+                    ClientCalls.blockingUnaryCall(
+                            channel,
+                            ConformanceService.LENGTH,
+                            CallOptions.DEFAULT
+                                    .withCompression("gzip")
+                                    .withDeadlineAfter(WAIT_SECONDS, TimeUnit.SECONDS),
+                            ConformanceService.random(size));
+            assertEquals("" + size, ConformanceService.text(response));
+        }
+        assertConnectionSurvived();
+    }
+
+    @Test
+    @Tag("GS-16")
+    void decompressionBombIsRejected() {
+        // 10 MiB of zeros are 10 kB of gzip: under the limit on the wire, over it unpacked.
+        var thrown =
+                assertThrows(
+                        StatusRuntimeException.class,
+                        () ->
+                                ClientCalls.blockingUnaryCall(
+                                        channel,
+                                        ConformanceService.LENGTH,
+                                        CallOptions.DEFAULT
+                                                .withCompression("gzip")
+                                                .withDeadlineAfter(WAIT_SECONDS, TimeUnit.SECONDS),
+                                        new byte[10 << 20]));
+        // grpc-java notices while the marshaller reads, too late for a status of its own: UNKNOWN.
+        assertTrue(
+                List.of(Status.Code.RESOURCE_EXHAUSTED, Status.Code.UNKNOWN)
+                        .contains(thrown.getStatus().getCode()),
+                thrown::toString);
+        assertConnectionSurvived();
+    }
+
+    @Test
+    @Tag("GS-16")
+    void responsesAreCompressedOnlyOnHandlerRequest() {
+        assertEquals("gzip", responseEncoding("gzip:100000"));
+        assertEquals("identity", responseEncoding("big:100000"));
+    }
+
+    private String responseEncoding(String command) {
+        AtomicReference<Metadata> headers = new AtomicReference<>();
+        var intercepted =
+                ClientInterceptors.intercept(
+                        channel,
+                        MetadataUtils.newCaptureMetadataInterceptor(
+                                headers, new AtomicReference<>()));
+        byte[] response =
+                ClientCalls.blockingUnaryCall(
+                        intercepted,
+                        ConformanceService.DO,
+                        CallOptions.DEFAULT.withDeadlineAfter(WAIT_SECONDS, TimeUnit.SECONDS),
+                        ConformanceService.bytes(command));
+        assertArrayEquals(ConformanceService.random(100_000), response);
+        String encoding =
+                headers.get()
+                        .get(Metadata.Key.of("grpc-encoding", Metadata.ASCII_STRING_MARSHALLER));
+        return encoding == null ? "identity" : encoding;
+    }
+
+    // ---- many at once
+
+    @Test
+    @Tag("GS-08")
+    void supportsThousandConcurrentCallsPerConnection() throws Exception {
+        List<CompletableFuture<byte[]>> calls = new ArrayList<>();
+        for (int i = 0; i < 1000; i++) {
+            calls.add(callAsync("gate"));
+        }
+        assertTrue(
+                service.arrived.tryAcquire(1000, WAIT_SECONDS, TimeUnit.SECONDS),
+                () -> "handlers running: " + service.arrived.availablePermits());
+        service.gate.release(1000);
+        for (var call : calls) {
+            assertEquals(
+                    "through", ConformanceService.text(call.get(WAIT_SECONDS, TimeUnit.SECONDS)));
+        }
+        assertConnectionSurvived();
+    }
+
+    @Test
+    void sustainsConcurrentLargeResponses() throws Exception {
+        byte[] request = ConformanceService.bytes("big:300000");
+        Map<String, Integer> errors =
+                runConcurrentCalls(400, 40, ConformanceService.DO, request, 300_000);
+        assertEquals(Map.of(), errors);
+        assertConnectionSurvived();
+    }
+
+    @Test
+    void sustainsConcurrentLargeRequests() throws Exception {
+        byte[] request = ConformanceService.random(16_384);
+        Map<String, Integer> errors =
+                runConcurrentCalls(5_000, 100, ConformanceService.LENGTH, request, 5);
+        assertEquals(Map.of(), errors);
+        assertConnectionSurvived();
+    }
+
+    /** Makes {@code count} calls, {@code concurrency} at a time, and counts what went wrong. */
+    private Map<String, Integer> runConcurrentCalls(
+            int count,
+            int concurrency,
+            MethodDescriptor<byte[], byte[]> method,
+            byte[] request,
+            int responseBytes)
+            throws InterruptedException {
+        Map<String, Integer> errors = new ConcurrentHashMap<>();
+        Semaphore slots = new Semaphore(concurrency);
+        for (int i = 0; i < count; i++) {
+            if (!slots.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS)) {
+                errors.merge("stuck at call " + i, 1, Integer::sum);
+                return errors;
+            }
+            ClientCalls.asyncUnaryCall(
+                    channel.newCall(
+                            method, CallOptions.DEFAULT.withDeadlineAfter(30, TimeUnit.SECONDS)),
+                    request,
+                    new StreamObserver<>() {
+                        @Override
+                        public void onNext(byte[] response) {
+                            if (response.length != responseBytes) {
+                                errors.merge("length " + response.length, 1, Integer::sum);
+                            }
+                        }
+
+                        @Override
+                        public void onError(Throwable t) {
+                            errors.merge(t.toString(), 1, Integer::sum);
+                            slots.release();
+                        }
+
+                        @Override
+                        public void onCompleted() {
+                            slots.release();
+                        }
+                    });
+        }
+        if (!slots.tryAcquire(concurrency, WAIT_SECONDS, TimeUnit.SECONDS)) {
+            errors.merge(
+                    "calls without an end", concurrency - slots.availablePermits(), Integer::sum);
+        }
+        return errors;
+    }
+
+    @Test
+    void busyStreamDoesNotBlockOtherCalls() throws Exception {
+        BidiCall stream = new BidiCall(channel);
+        for (int i = 0; i < 4_000; i++) {
+            stream.call.sendMessage(ConformanceService.bytes("message " + i));
+        }
+        assertEquals("meanwhile", call("meanwhile"));
+        stream.awaitMessages(4_000);
+        stream.call.halfClose();
+        assertEquals(Status.OK.getCode(), stream.awaitEnd().getCode());
+        assertConnectionSurvived();
+    }
+
+    @Test
+    void blockedHandlersDoNotBlockOtherCalls() throws Exception {
+        for (int i = 0; i < 50; i++) {
+            callAsync("gate");
+        }
+        assertTrue(service.arrived.tryAcquire(50, WAIT_SECONDS, TimeUnit.SECONDS));
+        assertConnectionSurvived();
+    }
+
+    @Test
+    void clientStreamIsCollected() throws Exception {
+        CompletableFuture<byte[]> result = new CompletableFuture<>();
+        StreamObserver<byte[]> out =
+                ClientCalls.asyncClientStreamingCall(
+                        channel.newCall(
+                                ConformanceService.COLLECT,
+                                CallOptions.DEFAULT.withDeadlineAfter(
+                                        WAIT_SECONDS, TimeUnit.SECONDS)),
+                        new StreamObserver<>() {
+                            @Override
+                            public void onNext(byte[] message) {
+                                result.complete(message);
+                            }
+
+                            @Override
+                            public void onError(Throwable t) {
+                                result.completeExceptionally(t);
+                            }
+
+                            @Override
+                            public void onCompleted() {}
+                        });
+        for (int i = 0; i < 100; i++) {
+            out.onNext(new byte[50_000]);
+        }
+        out.onCompleted();
+        assertEquals(
+                "5000000", ConformanceService.text(result.get(WAIT_SECONDS, TimeUnit.SECONDS)));
+    }
+
+    // ---- back-pressure
+
+    @Test
+    void slowReaderBlocksOnlyItsOwnStream() throws Exception {
+        ManualFlowControlCall reader = new ManualFlowControlCall(channel, 400, 65_536);
+        reader.call.request(1);
+        assertTrue(reader.messages.tryAcquire(1, WAIT_SECONDS, TimeUnit.SECONDS));
+        String full = service.events.poll(WAIT_SECONDS, TimeUnit.SECONDS);
+        assertTrue(
+                full != null && full.startsWith("full:"), "the sender was told to wait: " + full);
+        assertConnectionSurvived();
+        reader.call.request(1000);
+        assertTrue(
+                reader.messages.tryAcquire(399, WAIT_SECONDS, TimeUnit.SECONDS),
+                () -> "messages after resuming: " + reader.messages.availablePermits());
+        assertEquals(Status.Code.OK, reader.status.get(WAIT_SECONDS, TimeUnit.SECONDS).getCode());
+    }
+
+    @Test
+    void cancellingSlowReaderCancelsHandler() throws Exception {
+        ManualFlowControlCall reader = new ManualFlowControlCall(channel, 400, 65_536);
+        reader.call.request(1);
+        assertTrue(reader.messages.tryAcquire(1, WAIT_SECONDS, TimeUnit.SECONDS));
+        reader.call.cancel("enough", null);
+        awaitEvent("cancelled");
+        assertConnectionSurvived();
+    }
+
+    @Test
+    void handlerDemandAppliesBackpressure() throws Exception {
+        BidiCall stream = new BidiCall(channel, ConformanceService.ONE_BY_ONE);
+        int count = 100;
+        for (int i = 0; i < count; i++) {
+            stream.call.sendMessage(new byte[60_000]);
+        }
+        stream.call.halfClose();
+        service.readPermits.release();
+        awaitEvent("took:1");
+        assertConnectionSurvived();
+        assertFalse(stream.call.isReady(), "6 MB went to a handler that took one message");
+        assertTrue(service.events.isEmpty(), "a message was taken that nobody asked for");
+        service.readPermits.release(count);
+        awaitEvent("took:" + count);
+        assertEquals(Status.Code.OK, stream.awaitEnd().getCode());
+        assertConnectionSurvived();
+    }
+
+    // ---- storms
+
+    @Test
+    void connectionSurvivesManyCancelledCalls() throws Exception {
+        BidiCall watch = new BidiCall(channel);
+        watch.send("a");
+        watch.awaitMessages(1);
+        for (int i = 0; i < 200; i++) {
+            Context.CancellableContext context = Context.current().withCancellation();
+            context.run(() -> callAsync("hang"));
+            awaitEvent("hanging");
+            context.cancel(null);
+        }
+        watch.send("b");
+        watch.awaitMessages(1);
+        assertConnectionSurvived();
+    }
+
+    @Test
+    void connectionSurvivesManyCancelledStreams() throws Exception {
+        BidiCall watch = new BidiCall(channel);
+        watch.send("a");
+        watch.awaitMessages(1);
+        for (int i = 0; i < 200; i++) {
+            BidiCall other = new BidiCall(channel);
+            other.send("x");
+            other.awaitMessages(1);
+            other.call.cancel("enough", null);
+        }
+        watch.send("b");
+        watch.awaitMessages(1);
+        assertConnectionSurvived();
+    }
+
+    @Test
+    void connectionSurvivesCallsRejectedBeforeTheirRequest() {
+        Metadata reject = new Metadata();
+        reject.put(ConformanceService.REJECT, "1");
+        var intercepted =
+                ClientInterceptors.intercept(
+                        channel, MetadataUtils.newAttachHeadersInterceptor(reject));
+        for (int i = 0; i < 200; i++) {
+            var thrown =
+                    assertThrows(
+                            StatusRuntimeException.class,
+                            () ->
+                                    ClientCalls.blockingUnaryCall(
+                                            intercepted,
+                                            ConformanceService.DO,
+                                            CallOptions.DEFAULT.withDeadlineAfter(
+                                                    WAIT_SECONDS, TimeUnit.SECONDS),
+                                            new byte[30_000]));
+            assertEquals(Status.Code.UNAUTHENTICATED, thrown.getStatus().getCode());
+        }
+        assertConnectionSurvived();
+    }
+
+    // ---- stop
+
+    @Test
+    void gracefulStopLetsActiveCallsComplete() throws Exception {
+        var call = callAsync("gate");
+        assertTrue(service.arrived.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS));
+        server.stop(Duration.ofSeconds(30));
+        // The client learns it by GOAWAY: new calls go to a new connection, which is turned away.
+        Status status = Status.OK;
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
+        // A connection that is cut just as a call is written shows as UNKNOWN in this client.
+        while (status.getCode() != Status.Code.UNAVAILABLE && System.nanoTime() < deadline) {
+            try {
+                call("anybody there?");
+            } catch (StatusRuntimeException e) {
+                status = e.getStatus();
+            }
+        }
+        Status last = status;
+        assertEquals(Status.Code.UNAVAILABLE, last.getCode(), last::toString);
+        assertFalse(call.isDone());
+        service.gate.release();
+        assertEquals("through", ConformanceService.text(call.get(WAIT_SECONDS, TimeUnit.SECONDS)));
+    }
+
+    @Test
+    void gracefulStopCancelsCallsAfterGracePeriod() throws Exception {
+        BidiCall stream = new BidiCall(channel);
+        stream.send("a");
+        stream.awaitMessages(1);
+        server.stop(Duration.ofMillis(200));
+        awaitEvent("cancelled");
+        assertFalse(stream.awaitEnd().isOk());
+    }
+
+    // ---- helpers
+
+    /** A bidirectional call whose messages are counted. */
+    static final class BidiCall {
+        final ClientCall<byte[], byte[]> call;
+        private final Semaphore messages = new Semaphore(0);
+        private final CompletableFuture<Status> status = new CompletableFuture<>();
+
+        BidiCall(ManagedChannel channel) {
+            this(channel, ConformanceService.ECHO_ALL);
+        }
+
+        BidiCall(ManagedChannel channel, MethodDescriptor<byte[], byte[]> method) {
+            call = channel.newCall(method, CallOptions.DEFAULT);
+            call.start(
+                    new ClientCall.Listener<>() {
+                        @Override
+                        public void onMessage(byte[] message) {
+                            messages.release();
+                        }
+
+                        @Override
+                        public void onClose(Status finalStatus, Metadata trailers) {
+                            status.complete(finalStatus);
+                        }
+                    },
+                    new Metadata());
+            call.request(1_000_000);
+        }
+
+        void send(String text) {
+            call.sendMessage(ConformanceService.bytes(text));
+        }
+
+        void awaitMessages(int count) throws InterruptedException {
+            assertTrue(
+                    messages.tryAcquire(count, WAIT_SECONDS, TimeUnit.SECONDS),
+                    () -> "messages that came: " + messages.availablePermits());
+        }
+
+        Status awaitEnd() throws Exception {
+            return status.get(WAIT_SECONDS, TimeUnit.SECONDS);
+        }
+    }
+
+    /** A server-streaming call that reads only what is asked for. */
+    static final class ManualFlowControlCall {
+        final ClientCall<byte[], byte[]> call;
+        final Semaphore messages = new Semaphore(0);
+        final CompletableFuture<Status> status = new CompletableFuture<>();
+
+        ManualFlowControlCall(ManagedChannel channel, int count, int size) {
+            call = channel.newCall(ConformanceService.STREAM, CallOptions.DEFAULT);
+            call.start(
+                    new ClientCall.Listener<>() {
+                        @Override
+                        public void onMessage(byte[] message) {
+                            messages.release();
+                        }
+
+                        @Override
+                        public void onClose(Status finalStatus, Metadata trailers) {
+                            status.complete(finalStatus);
+                        }
+                    },
+                    new Metadata());
+            call.sendMessage(ConformanceService.bytes(count + ":" + size));
+            call.halfClose();
+        }
+    }
+}

@@ -1,0 +1,147 @@
+package io.quorate.api.http.server.http2;
+
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.ServerInterceptors;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.testing.integration.AbstractInteropTest;
+import io.grpc.testing.integration.TestServiceImpl;
+import io.quorate.api.http.grpc.server.GrpcServerSettings;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.Timeout;
+
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.stream.Stream;
+
+/**
+ * The cases of gRPC's interop catalogue (interop-test-descriptions.md), as grpc-java's own test
+ * client plays them, with its service behind our mount.
+ */
+@Timeout(120)
+final class GrpcInteropIT {
+    /** A case of the catalogue. */
+    private interface InteropCase {
+        void run(AbstractInteropTest client) throws Exception;
+    }
+
+    private static final Map<String, InteropCase> CASES =
+            Map.ofEntries(
+                    Map.entry("empty_unary", AbstractInteropTest::emptyUnary),
+                    Map.entry("large_unary", AbstractInteropTest::largeUnary),
+                    Map.entry("client_compressed_unary", c -> c.clientCompressedUnary(false)),
+                    Map.entry(
+                            "server_compressed_unary", AbstractInteropTest::serverCompressedUnary),
+                    Map.entry("client_streaming", AbstractInteropTest::clientStreaming),
+                    Map.entry(
+                            "client_compressed_streaming", c -> c.clientCompressedStreaming(false)),
+                    Map.entry("server_streaming", AbstractInteropTest::serverStreaming),
+                    Map.entry(
+                            "server_compressed_streaming",
+                            AbstractInteropTest::serverCompressedStreaming),
+                    Map.entry("ping_pong", AbstractInteropTest::pingPong),
+                    Map.entry("empty_stream", AbstractInteropTest::emptyStream),
+                    Map.entry("cancel_after_begin", AbstractInteropTest::cancelAfterBegin),
+                    Map.entry(
+                            "cancel_after_first_response",
+                            AbstractInteropTest::cancelAfterFirstResponse),
+                    Map.entry(
+                            "timeout_on_sleeping_server",
+                            AbstractInteropTest::timeoutOnSleepingServer),
+                    Map.entry("custom_metadata", AbstractInteropTest::customMetadata),
+                    Map.entry("status_code_and_message", AbstractInteropTest::statusCodeAndMessage),
+                    Map.entry("special_status_message", AbstractInteropTest::specialStatusMessage),
+                    Map.entry("unimplemented_method", AbstractInteropTest::unimplementedMethod),
+                    Map.entry("unimplemented_service", AbstractInteropTest::unimplementedService),
+                    Map.entry("full_duplex_call", AbstractInteropTest::fullDuplexCallShouldSucceed),
+                    Map.entry("half_duplex_call", AbstractInteropTest::halfDuplexCallShouldSucceed),
+                    Map.entry("very_large_request", AbstractInteropTest::veryLargeRequest),
+                    Map.entry("very_large_response", AbstractInteropTest::veryLargeResponse),
+                    Map.entry(
+                            "server_flow_control",
+                            AbstractInteropTest::serverStreamingShouldBeFlowControlled),
+                    Map.entry("deadline_exceeded", AbstractInteropTest::deadlineExceeded),
+                    Map.entry(
+                            "deadline_exceeded_streaming",
+                            AbstractInteropTest::deadlineExceededServerStreaming),
+                    Map.entry("deadline_not_exceeded", AbstractInteropTest::deadlineNotExceeded),
+                    Map.entry("deadline_in_past", AbstractInteropTest::deadlineInPast),
+                    Map.entry("max_inbound_exact", AbstractInteropTest::maxInboundSize_exact),
+                    Map.entry("max_inbound_too_big", AbstractInteropTest::maxInboundSize_tooBig),
+                    Map.entry("max_outbound_exact", AbstractInteropTest::maxOutboundSize_exact),
+                    Map.entry("max_outbound_too_big", AbstractInteropTest::maxOutboundSize_tooBig),
+                    Map.entry("graceful_shutdown", AbstractInteropTest::gracefulShutdown));
+
+    private static ScheduledExecutorService executor;
+    private static GrpcTestServer server;
+
+    @BeforeAll
+    static void start() {
+        executor = Executors.newScheduledThreadPool(2);
+        server =
+                GrpcTestServer.plain(
+                        GrpcServerSettings.DEFAULTS.withMaxMessageBytes(
+                                AbstractInteropTest.MAX_MESSAGE_SIZE),
+                        ServerInterceptors.intercept(
+                                new TestServiceImpl(executor), TestServiceImpl.interceptors()));
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+        executor.shutdownNow();
+    }
+
+    @TestFactory
+    Stream<DynamicTest> interopCases() {
+        return CASES.entrySet().stream()
+                .sorted(Map.Entry.comparingByKey())
+                .map(c -> DynamicTest.dynamicTest(c.getKey(), () -> run(c.getValue())));
+    }
+
+    /**
+     * The case of a deadline wants the text of the client's own timer. A server that keeps
+     * deadlines too answers at the same moment, and which is first is luck.
+     */
+    private static void run(InteropCase test) throws Exception {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                runOnce(test);
+                return;
+            } catch (AssertionError e) {
+                boolean serverWasFirst = "context deadline exceeded".equals(e.getMessage());
+                if (!serverWasFirst || attempt == 5) throw e;
+            }
+        }
+    }
+
+    private static void runOnce(InteropCase test) throws Exception {
+        AbstractInteropTest client = new Client();
+        client.setUp();
+        try {
+            test.run(client);
+        } finally {
+            client.tearDown();
+        }
+    }
+
+    /** The client, with nothing expected of a server in its own process. */
+    private static final class Client extends AbstractInteropTest {
+        @Override
+        protected ManagedChannelBuilder<?> createChannelBuilder() {
+            return NettyChannelBuilder.forAddress("127.0.0.1", server.port())
+                    .usePlaintext()
+                    .flowControlWindow(TEST_FLOW_CONTROL_WINDOW)
+                    .maxInboundMessageSize(MAX_MESSAGE_SIZE);
+        }
+
+        @Override
+        protected boolean metricsExpected() {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,396 @@
+package io.quorate.api.http.server.http2;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import io.helidon.common.tls.Tls;
+import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.api.http.grpc.server.TrafficListener;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublisher;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManagerFactory;
+
+/** gRPC and REST on one port, plain and over TLS (GS-03, GS-19). */
+@Timeout(240)
+final class GrpcSharedPortIT {
+    private static final char[] PASSWORD = "not a secret".toCharArray();
+
+    private static final String VERSION = "{\"etcdserver\":\"x\"}";
+
+    private final ConformanceService service = new ConformanceService();
+
+    private static byte[] call(ManagedChannel channel, byte[] request) {
+        return ClientCalls.blockingUnaryCall(
+                channel,
+                ConformanceService.DO,
+                CallOptions.DEFAULT.withDeadlineAfter(20, TimeUnit.SECONDS),
+                request);
+    }
+
+    /** What GET /version answers over HTTP/1.1, head and body. */
+    private static String http1(Socket socket, String extraHeaders) throws IOException {
+        socket.setSoTimeout(20_000);
+        String request = "GET /version HTTP/1.1\r\nHost: a\r\n" + extraHeaders + "\r\n";
+        socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+        StringBuilder response = new StringBuilder();
+        InputStream in = socket.getInputStream();
+        while (response.indexOf(VERSION) < 0) {
+            int b = in.read();
+            if (b < 0) {
+                break;
+            }
+            response.append((char) b);
+        }
+        return response.toString();
+    }
+
+    /**
+     * What GET /version answers over HTTP/2 by prior knowledge: SETTINGS ACKs seen, and the body.
+     */
+    private static String http2(Socket socket) throws IOException {
+        socket.setSoTimeout(20_000);
+        ByteArrayOutputStream request = new ByteArrayOutputStream();
+        request.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+        request.writeBytes(new byte[] {0, 0, 0, 4, 0, 0, 0, 0, 0});
+        byte[] path = "/version".getBytes(StandardCharsets.US_ASCII);
+        // HEADERS, END_STREAM and END_HEADERS: GET, http, :path as a literal, :authority.
+        byte[] block = new byte[2 + 2 + path.length + 3];
+        block[0] = (byte) 0x82;
+        block[1] = (byte) 0x86;
+        block[2] = 0x04;
+        block[3] = (byte) path.length;
+        System.arraycopy(path, 0, block, 4, path.length);
+        block[4 + path.length] = 0x01;
+        block[5 + path.length] = 1;
+        block[6 + path.length] = 'a';
+        request.writeBytes(new byte[] {0, 0, (byte) block.length, 1, 5, 0, 0, 0, 1});
+        request.writeBytes(block);
+        socket.getOutputStream().write(request.toByteArray());
+        int acks = 0;
+        InputStream in = socket.getInputStream();
+        while (true) {
+            byte[] head = in.readNBytes(9);
+            assertEquals(9, head.length, "the server closed the connection");
+            int length = (head[0] & 255) << 16 | (head[1] & 255) << 8 | head[2] & 255;
+            byte[] payload = in.readNBytes(length);
+            if (head[3] == 4 && (head[4] & 1) != 0) {
+                acks++;
+            }
+            if (head[3] == 0 && length > 0) {
+                return acks + " ack, " + new String(payload, StandardCharsets.UTF_8);
+            }
+        }
+    }
+
+    private static Socket tls(SSLContext context, int port, String protocol) throws IOException {
+        SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("localhost", port);
+        SSLParameters parameters = socket.getSSLParameters();
+        parameters.setApplicationProtocols(new String[] {protocol});
+        socket.setSSLParameters(parameters);
+        socket.startHandshake();
+        assertEquals(protocol, socket.getApplicationProtocol());
+        return socket;
+    }
+
+    @Test
+    @Tag("GS-03")
+    void plainPortServesGrpcAndBothHttpVersions() throws Exception {
+        try (GrpcTestServer server =
+                        GrpcTestServer.plain(GrpcServerSettings.DEFAULTS, service.definition());
+                Socket http1Socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
+                Socket upgrading = new Socket(InetAddress.getLoopbackAddress(), server.port());
+                Socket priorKnowledge =
+                        new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+            ManagedChannel channel =
+                    NettyChannelBuilder.forAddress("127.0.0.1", server.port())
+                            .usePlaintext()
+                            .build();
+            try {
+                assertArrayEquals(new byte[] {'x'}, call(channel, new byte[] {'x'}));
+            } finally {
+                channel.shutdownNow();
+            }
+            assertTrue(http1(http1Socket, "").startsWith("HTTP/1.1 200"));
+            String upgrade =
+                    "Connection: Upgrade, HTTP2-Settings\r\n"
+                            + "Upgrade: h2c\r\nHTTP2-Settings: AAMAAABkAAQAAP__\r\n";
+            // Which curl asks for; as by etcd, the connection stays what it is.
+            assertTrue(http1(upgrading, upgrade).startsWith("HTTP/1.1 200"));
+            assertEquals("1 ack, " + VERSION, http2(priorKnowledge));
+        }
+    }
+
+    @Test
+    @Tag("GS-03")
+    @Tag("GS-19")
+    void tlsPortNegotiatesByAlpn(@TempDir Path dir) throws Exception {
+        Path store = selfSigned(dir);
+        KeyStore keys = KeyStore.getInstance(store.toFile(), PASSWORD);
+        SSLContext context = context(keys);
+        Tls tls = Tls.builder().sslContext(context).build();
+        X509Certificate certificate = (X509Certificate) keys.getCertificate("server");
+        try (GrpcTestServer server =
+                        GrpcTestServer.with(
+                                GrpcServerSettings.DEFAULTS,
+                                Optional.of(tls),
+                                TrafficListener.NONE,
+                                service.definition());
+                Socket http1Socket = tls(context, server.port(), "http/1.1");
+                Socket http2Socket = tls(context, server.port(), "h2")) {
+            ManagedChannel channel =
+                    NettyChannelBuilder.forAddress("localhost", server.port())
+                            .sslContext(
+                                    GrpcSslContexts.forClient().trustManager(certificate).build())
+                            .build();
+            try {
+                byte[] big = call(channel, ConformanceService.bytes("big:1000000"));
+                assertArrayEquals(ConformanceService.random(1_000_000), big);
+                assertTrue(http1(http1Socket, "").startsWith("HTTP/1.1 200"));
+                assertEquals("1 ack, " + VERSION, http2(http2Socket));
+            } finally {
+                channel.shutdownNow();
+            }
+        }
+    }
+
+    /** Browsers and Go's clients have all their requests on one connection. */
+    @Test
+    void routedRequestsAreServedOverHttp2(@TempDir Path dir) throws Exception {
+        SSLContext context = context(KeyStore.getInstance(selfSigned(dir).toFile(), PASSWORD));
+        try (GrpcTestServer server =
+                        GrpcTestServer.with(
+                                GrpcServerSettings.DEFAULTS,
+                                Optional.of(Tls.builder().sslContext(context).build()),
+                                TrafficListener.NONE,
+                                service.definition());
+                HttpClient client = HttpClient.newBuilder().sslContext(context).build()) {
+            URI root = URI.create("https://localhost:" + server.port());
+            List<CompletableFuture<HttpResponse<String>>> responses = new ArrayList<>();
+            for (int i = 0; i < 50; i++) {
+                byte[] body = new byte[i * 10_000];
+                // Of every other one the length is known before its end only.
+                BodyPublisher publisher =
+                        i % 2 == 0
+                                ? BodyPublishers.ofByteArray(body)
+                                : BodyPublishers.ofInputStream(
+                                        () -> new ByteArrayInputStream(body));
+                HttpRequest request =
+                        HttpRequest.newBuilder(root.resolve("/length")).POST(publisher).build();
+                responses.add(client.sendAsync(request, BodyHandlers.ofString()));
+            }
+            for (int i = 0; i < responses.size(); i++) {
+                HttpResponse<String> response = responses.get(i).get(60, TimeUnit.SECONDS);
+                assertEquals(HttpClient.Version.HTTP_2, response.version());
+                assertEquals("*".repeat(i) + i * 10_000, response.body());
+            }
+            var missing =
+                    client.send(
+                            HttpRequest.newBuilder(root.resolve("/nothing")).build(),
+                            BodyHandlers.ofString());
+            assertEquals(404, missing.statusCode());
+            assertTrue(missing.headers().firstValue("date").isPresent());
+        }
+    }
+
+    @Test
+    @Tag("ME-27")
+    void trafficIsCounted() {
+        AtomicLong received = new AtomicLong();
+        AtomicLong sentBytes = new AtomicLong();
+        TrafficListener traffic =
+                new TrafficListener() {
+                    @Override
+                    public void received(int bytes) {
+                        received.addAndGet(bytes);
+                    }
+
+                    @Override
+                    public void sent(int bytes) {
+                        sentBytes.addAndGet(bytes);
+                    }
+                };
+        try (GrpcTestServer server =
+                GrpcTestServer.with(
+                        GrpcServerSettings.DEFAULTS,
+                        Optional.empty(),
+                        traffic,
+                        service.definition())) {
+            ManagedChannel channel =
+                    NettyChannelBuilder.forAddress("127.0.0.1", server.port())
+                            .usePlaintext()
+                            .build();
+            try {
+                call(channel, ConformanceService.bytes("big:500000"));
+                assertEquals(
+                        "text",
+                        ConformanceService.text(call(channel, new byte[] {'t', 'e', 'x', 't'})));
+            } finally {
+                channel.shutdownNow();
+            }
+            assertTrue(sentBytes.get() > 500_000 && sentBytes.get() < 520_000, "sent " + sentBytes);
+            assertTrue(received.get() > 50 && received.get() < 5_000, "received " + received);
+        }
+    }
+
+    @Test
+    void clientThatNeverReadsDoesNotBlockShutdown(@TempDir Path dir) throws Exception {
+        SSLContext context = context(KeyStore.getInstance(selfSigned(dir).toFile(), PASSWORD));
+        Tls tls = Tls.builder().sslContext(context).build();
+        for (Optional<Tls> transport : List.of(Optional.<Tls>empty(), Optional.of(tls))) {
+            CountDownLatch flowing = new CountDownLatch(1);
+            AtomicLong sentBytes = new AtomicLong();
+            TrafficListener traffic =
+                    new TrafficListener() {
+                        @Override
+                        public void received(int bytes) {}
+
+                        @Override
+                        public void sent(int bytes) {
+                            if (sentBytes.addAndGet(bytes) > 500_000) {
+                                flowing.countDown();
+                            }
+                        }
+                    };
+            try (GrpcTestServer server =
+                            GrpcTestServer.with(
+                                    GrpcServerSettings.DEFAULTS,
+                                    transport,
+                                    traffic,
+                                    service.definition());
+                    Socket socket =
+                            transport.isPresent()
+                                    ? tls(context, server.port(), "h2")
+                                    : new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+                requestHugeResponse(socket.getOutputStream());
+                // From here on a write gets stuck in the socket, if it has not yet.
+                assertTrue(flowing.await(30, TimeUnit.SECONDS));
+                server.endpoint().stop(Duration.ofMillis(100)).get(60, TimeUnit.SECONDS);
+                assertEquals(0, server.endpoint().connectionCount());
+                String event;
+                do {
+                    event = service.events.poll(30, TimeUnit.SECONDS);
+                } while (event != null && !event.equals("cancelled"));
+                assertEquals("cancelled", event);
+            }
+        }
+    }
+
+    /** Opens all windows and calls Stream for 64 MB. */
+    private static void requestHugeResponse(OutputStream out) throws IOException {
+        ByteArrayOutputStream request = new ByteArrayOutputStream();
+        request.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+        request.writeBytes(new byte[] {0, 0, 6, 4, 0, 0, 0, 0, 0, 0, 4, 0x7f, (byte) 255, 0, 0});
+        request.writeBytes(new byte[] {0, 0, 4, 8, 0, 0, 0, 0, 0, 0x7f, 0, 0, 0});
+        ByteArrayOutputStream block = new ByteArrayOutputStream();
+        block.write(0x83);
+        block.write(0x86);
+        literal(block, 0x04, "/probe.Probe/Stream");
+        literal(block, 0x01, "a");
+        literal(block, 0x0f, 0x10, "application/grpc");
+        request.writeBytes(new byte[] {0, 0, (byte) block.size(), 1, 4, 0, 0, 0, 1});
+        request.writeBytes(block.toByteArray());
+        byte[] message = ConformanceService.bytes("1000:65536");
+        request.writeBytes(new byte[] {0, 0, (byte) (5 + message.length), 0, 1, 0, 0, 0, 1});
+        request.writeBytes(new byte[] {0, 0, 0, 0, (byte) message.length});
+        request.writeBytes(message);
+        out.write(request.toByteArray());
+        out.flush();
+    }
+
+    private static void literal(ByteArrayOutputStream block, int index, String value) {
+        block.write(index);
+        block.write(value.length());
+        block.writeBytes(value.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    private static void literal(ByteArrayOutputStream block, int prefix, int rest, String value) {
+        block.write(prefix);
+        literal(block, rest, value);
+    }
+
+    private static Path selfSigned(Path dir) throws IOException, InterruptedException {
+        Path store = dir.resolve("server.p12");
+        Path keytool = Path.of(System.getProperty("java.home"), "bin", "keytool");
+        Process process =
+                new ProcessBuilder(
+                                keytool.toString(),
+                                "-genkeypair",
+                                "-alias",
+                                "server",
+                                "-keyalg",
+                                "EC",
+                                "-dname",
+                                "CN=localhost",
+                                "-ext",
+                                "san=dns:localhost,ip:127.0.0.1",
+                                "-storetype",
+                                "PKCS12",
+                                "-keystore",
+                                store.toString(),
+                                "-storepass",
+                                new String(PASSWORD))
+                        .redirectErrorStream(true)
+                        .start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, process.waitFor(), output);
+        assertTrue(Files.exists(store));
+        return store;
+    }
+
+    private static SSLContext context(KeyStore keys) throws Exception {
+        KeyManagerFactory key =
+                KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        key.init(keys, PASSWORD);
+        KeyStore trusted = KeyStore.getInstance("PKCS12");
+        trusted.load(null, null);
+        trusted.setCertificateEntry("server", keys.getCertificate("server"));
+        TrustManagerFactory trust =
+                TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(trusted);
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(key.getKeyManagers(), trust.getTrustManagers(), null);
+        return context;
+    }
+}

@@ -1,0 +1,112 @@
+package io.quorate.api.http.server.http2;
+
+import io.grpc.ServerServiceDefinition;
+import io.helidon.common.tls.Tls;
+import io.helidon.webserver.WebServer;
+import io.helidon.webserver.WebServerConfig;
+import io.helidon.webserver.http.HttpRouting;
+import io.helidon.webserver.http.ServerRequest;
+import io.helidon.webserver.http.ServerResponse;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.api.http.grpc.server.TrafficListener;
+import io.quorate.api.http.server.HttpListener;
+import io.quorate.api.http.server.http1.Http1Selector;
+import io.quorate.api.http.server.http1.ReadHeaderTimeout;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** A Helidon WebServer on a free loopback port with gRPC services and a little REST. */
+final class GrpcTestServer implements GrpcConformanceContract.Server {
+    private final WebServer webServer;
+    private final GrpcEndpoint endpoint;
+
+    private GrpcTestServer(
+            GrpcServerSettings settings,
+            Optional<Tls> tls,
+            TrafficListener traffic,
+            List<ServerServiceDefinition> services) {
+        WebServerConfig.Builder config = webServerBuilder();
+        tls.ifPresent(config::tls);
+        this.endpoint = install(config, services, settings, traffic);
+        this.webServer = config.build().start();
+    }
+
+    /** Both versions of HTTP as {@link HttpListener} has them. */
+    private static GrpcEndpoint install(
+            WebServerConfig.Builder config,
+            List<ServerServiceDefinition> services,
+            GrpcServerSettings settings,
+            TrafficListener traffic) {
+        ReadHeaderTimeout headerTimeout = new ReadHeaderTimeout(HttpListener.READ_HEADER_TIMEOUT);
+        config.addConnectionSelector(new Http1Selector(HttpHandler.NONE, headerTimeout));
+        return GrpcEndpoint.install(
+                config, services, Optional.of(HttpHandler.NONE), settings, traffic);
+    }
+
+    /** A server on a free port that answers two paths by HTTP. */
+    static WebServerConfig.Builder webServerBuilder() {
+        return WebServer.builder()
+                .host("127.0.0.1")
+                .port(0)
+                .shutdownHook(false)
+                .shutdownGracePeriod(Duration.ofMillis(100))
+                .routing(
+                        HttpRouting.builder()
+                                .get(
+                                        "/version",
+                                        (request, response) ->
+                                                response.send("{\"etcdserver\":\"x\"}"))
+                                .post("/length", GrpcTestServer::length));
+    }
+
+    /** The length of the body behind a star for each 10,000 bytes, in pieces. */
+    private static void length(ServerRequest request, ServerResponse response) throws IOException {
+        int length = request.content().inputStream().readAllBytes().length;
+        try (OutputStream out = response.outputStream()) {
+            for (int i = 0; i < length / 10_000; i++) {
+                out.write('*');
+                out.flush();
+            }
+            out.write(Integer.toString(length).getBytes(StandardCharsets.US_ASCII));
+        }
+    }
+
+    static GrpcTestServer plain(GrpcServerSettings settings, ServerServiceDefinition... services) {
+        return new GrpcTestServer(
+                settings, Optional.empty(), TrafficListener.NONE, List.of(services));
+    }
+
+    static GrpcTestServer with(
+            GrpcServerSettings settings,
+            Optional<Tls> tls,
+            TrafficListener traffic,
+            ServerServiceDefinition... services) {
+        return new GrpcTestServer(settings, tls, traffic, List.of(services));
+    }
+
+    GrpcEndpoint endpoint() {
+        return endpoint;
+    }
+
+    @Override
+    public int port() {
+        return webServer.port();
+    }
+
+    @Override
+    public void stop(Duration gracePeriod) {
+        endpoint.stop(gracePeriod);
+    }
+
+    @Override
+    public void close() {
+        webServer.stop();
+        endpoint.close();
+    }
+}

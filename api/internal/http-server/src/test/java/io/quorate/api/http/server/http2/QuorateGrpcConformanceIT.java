@@ -1,0 +1,11 @@
+package io.quorate.api.http.server.http2;
+
+import io.quorate.api.http.grpc.server.GrpcServerSettings;
+
+/** All probes on our mount. */
+final class QuorateGrpcConformanceIT extends GrpcConformanceContract {
+    @Override
+    Server start(ConformanceService service, GrpcServerSettings settings) {
+        return GrpcTestServer.plain(settings, service.definition());
+    }
+}

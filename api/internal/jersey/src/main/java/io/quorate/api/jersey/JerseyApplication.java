@@ -1,0 +1,174 @@
+package io.quorate.api.jersey;
+
+import io.quorate.api.http.HeaderFields;
+import io.quorate.api.http.HttpRequest;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.ResponseHead;
+
+import jakarta.ws.rs.core.SecurityContext;
+
+import org.glassfish.jersey.inject.hk2.AbstractBinder;
+import org.glassfish.jersey.internal.MapPropertiesDelegate;
+import org.glassfish.jersey.server.ApplicationHandler;
+import org.glassfish.jersey.server.ContainerRequest;
+import org.glassfish.jersey.server.ResourceConfig;
+import org.glassfish.jersey.server.ServerProperties;
+
+import java.io.ByteArrayInputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.security.Principal;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** Jersey with some resources. Any thread. */
+final class JerseyApplication {
+    /** Resources do not ask by which name the client knows the server. */
+    private static final URI BASE = URI.create("http://server/");
+
+    /** What {@link URI} takes in paths and queries beside letters and digits. */
+    private static final String URI_PUNCTUATION = "-_.~!$&'()*+,;=:@/?%";
+
+    private static final Pattern BAD_ESCAPE = Pattern.compile("%(?![0-9a-fA-F]{2})");
+    private static final ResponseHead BAD_REQUEST =
+            new ResponseHead(400, HeaderFields.of("Content-Type", "text/plain; charset=utf-8"));
+
+    private final ResourceConfig config;
+    private final ApplicationHandler jersey;
+    private final FastPath fastPath;
+
+    JerseyApplication(ResourceSet resources) {
+        this.config = config(resources);
+        this.jersey = new ApplicationHandler(config);
+        this.fastPath = resources.fastPath();
+    }
+
+    private static ResourceConfig config(ResourceSet resources) {
+        ResourceConfig config = new ResourceConfig();
+        resources.classes().forEach(config::register);
+        resources.providers().forEach(config::register);
+        return config.register(new DependencyBinder(resources.dependencies()))
+                .register(new StreamingBodyWriter())
+                .property(ServerProperties.LOCATION_HEADER_RELATIVE_URI_RESOLUTION_DISABLED, true)
+                // What would be looked for at the start.
+                .property(ServerProperties.WADL_FEATURE_DISABLE, true)
+                .property(ServerProperties.BV_FEATURE_DISABLE, true)
+                .property(ServerProperties.FEATURE_AUTO_DISCOVERY_DISABLE, true)
+                .property(ServerProperties.METAINF_SERVICES_LOOKUP_DISABLE, true)
+                .property(ServerProperties.MOXY_JSON_FEATURE_DISABLE, true)
+                .property(ServerProperties.JSON_PROCESSING_FEATURE_DISABLE, true);
+    }
+
+    /** Gives each part where its class is asked for. */
+    private static final class DependencyBinder extends AbstractBinder {
+        private final List<Object> dependencies;
+
+        DependencyBinder(List<Object> dependencies) {
+            this.dependencies = dependencies;
+        }
+
+        @Override
+        protected void configure() {
+            dependencies.forEach(this::bindInstance);
+        }
+
+        private <T> void bindInstance(T dependency) {
+            @SuppressWarnings("unchecked")
+            Class<T> type = (Class<T>) dependency.getClass();
+            bind(dependency).to(type);
+        }
+    }
+
+    /**
+     * Answers a request.
+     *
+     * @return what is left to write of an answer whose head is begun; empty when all is sent
+     */
+    Optional<StreamingBody> handle(RawRequest raw, HttpResponseWriter response) {
+        try {
+            if (fastPath.tryHandle(raw, response)) return Optional.empty();
+        } catch (RuntimeException e) {
+            JerseyResponseWriter.sendInternalError(response, e);
+            return Optional.empty();
+        }
+        return route(raw, response);
+    }
+
+    private Optional<StreamingBody> route(RawRequest raw, HttpResponseWriter response) {
+        HttpRequest request = raw.head();
+        if (BAD_ESCAPE.matcher(request.path()).find()) {
+            response.send(BAD_REQUEST, "400 Bad Request".getBytes(StandardCharsets.US_ASCII));
+            return Optional.empty();
+        }
+        String target = request.path() + (request.query().isEmpty() ? "" : "?" + request.query());
+        var incoming =
+                new ContainerRequest(
+                        BASE,
+                        BASE.resolve(
+                                BAD_ESCAPE
+                                        .matcher(escapeIllegalCharacters(target))
+                                        .replaceAll("%25")),
+                        request.method(),
+                        AnonymousSecurityContext.INSTANCE,
+                        new MapPropertiesDelegate(),
+                        config);
+        request.forEachHeader(incoming::header);
+        incoming.setProperty(RawRequest.PROPERTY, raw);
+        incoming.setEntityStream(new ByteArrayInputStream(raw.body()));
+        JerseyResponseWriter writer =
+                new JerseyResponseWriter(response, request.method().equals("HEAD"));
+        incoming.setWriter(writer);
+        jersey.handle(incoming);
+        return writer.streamingBody();
+    }
+
+    /** Clients send more than {@link URI} takes, such as braces. */
+    private static String escapeIllegalCharacters(String target) {
+        StringBuilder escaped = null;
+        for (int i = 0; i < target.length(); i++) {
+            char c = target.charAt(i);
+            boolean allowed =
+                    c >= 'a' && c <= 'z'
+                            || c >= 'A' && c <= 'Z'
+                            || c >= '0' && c <= '9'
+                            || URI_PUNCTUATION.indexOf(c) >= 0;
+            if (!allowed && escaped == null) {
+                escaped = new StringBuilder(target).delete(i, target.length());
+            }
+            if (!allowed) {
+                // A char is a byte here: so connections read them.
+                escaped.append('%').append(HexFormat.of().withUpperCase().toHexDigits((byte) c));
+            } else if (escaped != null) {
+                escaped.append(c);
+            }
+        }
+        return escaped == null ? target : escaped.toString();
+    }
+
+    /** Jersey insists on an object that tells the client's name and role. */
+    private enum AnonymousSecurityContext implements SecurityContext {
+        INSTANCE;
+
+        @Override
+        public Principal getUserPrincipal() {
+            return null;
+        }
+
+        @Override
+        public boolean isUserInRole(String role) {
+            return false;
+        }
+
+        @Override
+        public boolean isSecure() {
+            return false;
+        }
+
+        @Override
+        public String getAuthenticationScheme() {
+            return null;
+        }
+    }
+}

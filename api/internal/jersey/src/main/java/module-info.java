@@ -1,0 +1,12 @@
+/** Resources of Jakarta REST on the connections of a listener. */
+module io.quorate.api.jersey {
+    requires transitive io.quorate.api.http;
+    requires transitive jakarta.inject;
+    requires transitive jakarta.ws.rs;
+    requires io.quorate.api.common;
+    requires org.glassfish.jersey.core.common;
+    requires org.glassfish.jersey.core.server;
+    requires org.glassfish.jersey.inject.hk2;
+
+    exports io.quorate.api.jersey;
+}

@@ -1,0 +1,220 @@
+package io.quorate.api.jersey;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.helidon.webserver.http.HttpRouting;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.HeaderFields;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.ResponseHead;
+import io.quorate.api.http.server.HttpListener;
+
+import jakarta.inject.Inject;
+import jakarta.ws.rs.GET;
+import jakarta.ws.rs.PUT;
+import jakarta.ws.rs.Path;
+import jakarta.ws.rs.PathParam;
+import jakarta.ws.rs.core.Response;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+
+@Timeout(60)
+class JerseyHandlerTest {
+    private final AtomicInteger loads = new AtomicInteger();
+    private final EventSource events = new EventSource();
+    private HttpListener listener;
+
+    /** What the resource is made with. */
+    static final class EventSource {
+        final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
+        final CountDownLatch interrupted = new CountDownLatch(1);
+        final CountDownLatch closed = new CountDownLatch(1);
+    }
+
+    /** Some things, and news about them. */
+    @Path("/things")
+    public static final class ThingsResource {
+        private final EventSource events;
+
+        @Inject
+        ThingsResource(EventSource events) {
+            this.events = events;
+        }
+
+        @GET
+        @Path("{name}")
+        public String get(@PathParam("name") String name) {
+            return "thing " + name;
+        }
+
+        @PUT
+        @Path("{name}")
+        public Response put(String body) {
+            return Response.status(201).header("X-Length", body.length()).build();
+        }
+
+        @GET
+        public Response next() {
+            return Response.ok(new SingleLineBody(events)).header("X-Early", "yes").build();
+        }
+    }
+
+    private record SingleLineBody(EventSource events) implements StreamingBody {
+        @Override
+        public void write(Consumer<byte[]> out) throws InterruptedException {
+            try {
+                out.accept(events.lines.take().getBytes(StandardCharsets.UTF_8));
+            } catch (InterruptedException e) {
+                events.interrupted.countDown();
+                throw e;
+            }
+        }
+
+        @Override
+        public void close() {
+            events.closed.countDown();
+        }
+    }
+
+    @BeforeEach
+    void start() throws IOException {
+        listener =
+                HttpListener.start(
+                        MemberUrl.parse("http://127.0.0.1:0"),
+                        HttpRouting.builder(),
+                        Optional.of(new JerseyHandler("/things", 5, this::resources)),
+                        Optional.empty(),
+                        false,
+                        config -> {});
+    }
+
+    private ResourceSet resources() {
+        loads.incrementAndGet();
+        return new ResourceSet(
+                List.of(ThingsResource.class), List.of(), List.of(events), this::fastPath);
+    }
+
+    private boolean fastPath(RawRequest request, HttpResponseWriter response) {
+        String path = request.head().path();
+        if (path.equals("/things/broken")) throw new IllegalStateException("planted");
+        if (!path.equals("/things/hot")) return false;
+        String length = Integer.toString(request.body().length);
+        response.send(new ResponseHead(200, HeaderFields.of("X-Length", length)), new byte[0]);
+        return true;
+    }
+
+    @AfterEach
+    void stop() {
+        listener.close();
+    }
+
+    /** One connection, line by line. */
+    private final class RawConnection implements AutoCloseable {
+        private final Socket socket;
+        private final BufferedReader in;
+
+        RawConnection() throws IOException {
+            socket = new Socket(listener.boundUrl().host(), listener.boundUrl().port());
+            socket.setSoTimeout(30_000);
+            in =
+                    new BufferedReader(
+                            new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
+        }
+
+        void send(String line, String body) throws IOException {
+            String request =
+                    line
+                            + " HTTP/1.1\r\nHost: a\r\nContent-Length: "
+                            + body.length()
+                            + "\r\n\r\n"
+                            + body;
+            socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+        }
+
+        /** The status, and the header of that name. */
+        String readStatusAndHeader(String name) throws IOException {
+            String start = name.toLowerCase(Locale.ROOT) + ":";
+            String status = in.readLine().split(" ")[1];
+            String value = "none";
+            for (String line = in.readLine(); !line.isEmpty(); line = in.readLine()) {
+                if (line.toLowerCase(Locale.ROOT).startsWith(start)) {
+                    value = line.substring(start.length()).strip();
+                }
+            }
+            return status + " " + value;
+        }
+
+        @Override
+        public void close() throws IOException {
+            socket.close();
+        }
+    }
+
+    @Test
+    void resourcesAreLoadedOnFirstRequest() throws IOException {
+        assertEquals(0, loads.get());
+        try (RawConnection connection = new RawConnection()) {
+            connection.send("HEAD /things/a", "");
+            assertEquals("200 7", connection.readStatusAndHeader("Content-Length"));
+            connection.send("PUT /things/a{b}?q=|", "body");
+            assertEquals("201 4", connection.readStatusAndHeader("X-Length"));
+            connection.send("PUT /things/a", "a longer body");
+            assertEquals("201 6", connection.readStatusAndHeader("X-Length"));
+            connection.send("GET /things/a/b", "");
+            assertEquals("404 0", connection.readStatusAndHeader("Content-Length"));
+        }
+        assertEquals(1, loads.get());
+    }
+
+    @Test
+    void fastPathPrecedesResourcesAndItsFailureReturns500() throws IOException {
+        try (RawConnection connection = new RawConnection()) {
+            connection.send("PUT /things/hot", "body");
+            assertEquals("200 4", connection.readStatusAndHeader("X-Length"));
+            connection.send("PUT /things/broken", "body");
+            assertEquals("500 none", connection.readStatusAndHeader("X-Length"));
+        }
+    }
+
+    @Test
+    void streamingBodyFollowsHeadersAndConnectionIsReused() throws Exception {
+        try (RawConnection connection = new RawConnection()) {
+            connection.send("GET /things", "");
+            assertEquals("200 yes", connection.readStatusAndHeader("X-Early"));
+            events.lines.add("news\n");
+            for (String line : new String[] {"5", "news", "", "0", ""}) {
+                assertEquals(line, connection.in.readLine());
+            }
+            events.closed.await();
+            connection.send("HEAD /things/a", "");
+            assertEquals("200 7", connection.readStatusAndHeader("Content-Length"));
+        }
+    }
+
+    @Test
+    void disconnectInterruptsStreamingBody() throws Exception {
+        try (RawConnection connection = new RawConnection()) {
+            connection.send("GET /things", "");
+            assertEquals("200 yes", connection.readStatusAndHeader("X-Early"));
+        }
+        events.interrupted.await();
+        events.closed.await();
+    }
+}

@@ -1,0 +1,105 @@
+package io.quorate.api.tls;
+
+import io.quorate.api.tls.x509.HostNameMatcher;
+
+import org.bouncycastle.asn1.ASN1Encoding;
+import org.bouncycastle.asn1.DEROctetString;
+import org.bouncycastle.asn1.sec.ECPrivateKey;
+import org.bouncycastle.asn1.sec.SECObjectIdentifiers;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+
+import java.io.IOException;
+import java.math.BigInteger;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.security.spec.ECGenParameterSpec;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Date;
+import java.util.List;
+
+/**
+ * Generates a P-521 key pair and a self-signed certificate as etcd's {@code --auto-tls} does. This
+ * is the only class that loads Bouncy Castle, which encodes; the JDK generates the key and signs.
+ */
+final class CertificateGenerator {
+    private static final int CURVE_BITS = 521;
+    private static final int SERIAL_BITS = 127;
+    private static final int KEY_ID_BYTES = 20;
+
+    private final KeyPair keys;
+
+    CertificateGenerator() throws GeneralSecurityException {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+        generator.initialize(new ECGenParameterSpec("secp521r1"));
+        keys = generator.generateKeyPair();
+    }
+
+    /** Returns the private key as DER in the SEC 1 format (RFC 5915), which Go writes. */
+    byte[] privateKey() throws IOException {
+        BigInteger scalar = ((java.security.interfaces.ECPrivateKey) keys.getPrivate()).getS();
+        var point =
+                SubjectPublicKeyInfo.getInstance(keys.getPublic().getEncoded()).getPublicKeyData();
+        return new ECPrivateKey(CURVE_BITS, scalar, point, SECObjectIdentifiers.secp521r1)
+                .getEncoded(ASN1Encoding.DER);
+    }
+
+    /** Returns a DER certificate for the given DNS names and IP addresses. */
+    byte[] certificate(List<String> hosts, Instant notBefore, Instant notAfter)
+            throws IOException, GeneralSecurityException {
+        var name = new X500Name("O=etcd");
+        BigInteger serial = new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(0);
+        byte[] keyHash = MessageDigest.getInstance("SHA-256").digest(keys.getPublic().getEncoded());
+        var keyId = new SubjectKeyIdentifier(Arrays.copyOf(keyHash, KEY_ID_BYTES));
+        var usage =
+                new KeyUsage(
+                        KeyUsage.digitalSignature | KeyUsage.keyEncipherment | KeyUsage.cRLSign);
+        var purpose = new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth);
+        try {
+            return new JcaX509v3CertificateBuilder(
+                            name,
+                            serial,
+                            Date.from(notBefore),
+                            Date.from(notAfter),
+                            name,
+                            keys.getPublic())
+                    .addExtension(Extension.keyUsage, true, usage)
+                    .addExtension(Extension.extendedKeyUsage, false, purpose)
+                    .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
+                    .addExtension(Extension.subjectKeyIdentifier, false, keyId)
+                    .addExtension(Extension.subjectAlternativeName, false, alternativeNames(hosts))
+                    .build(new JcaContentSignerBuilder("SHA512withECDSA").build(keys.getPrivate()))
+                    .getEncoded();
+        } catch (OperatorCreationException e) {
+            throw new GeneralSecurityException("cannot sign the certificate: " + e.getMessage(), e);
+        }
+    }
+
+    private static GeneralNames alternativeNames(List<String> hosts) {
+        return new GeneralNames(
+                hosts.stream()
+                        .map(CertificateGenerator::alternativeName)
+                        .toArray(GeneralName[]::new));
+    }
+
+    private static GeneralName alternativeName(String host) {
+        if (!HostNameMatcher.isAddress(host)) return new GeneralName(GeneralName.dNSName, host);
+        byte[] address = HostNameMatcher.parseAddress(host).orElseThrow().getAddress();
+        return new GeneralName(GeneralName.iPAddress, new DEROctetString(address));
+    }
+}

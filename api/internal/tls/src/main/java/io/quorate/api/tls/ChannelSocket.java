@@ -1,0 +1,274 @@
+package io.quorate.api.tls;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.SocketAddress;
+import java.net.SocketTimeoutException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A connected channel in blocking mode as a {@link Socket}. Sockets of the file system are channels
+ * only, while TLS in Java wants a socket to be put on.
+ *
+ * <p>A read that times out closes the socket, since a channel has no other way to end it. Options
+ * of TCP are taken and have no effect. One thread may read while another writes; any thread may
+ * close.
+ */
+public class ChannelSocket extends Socket {
+    private final SocketChannel channel;
+    private final InputStream in = new ChannelInputStream();
+    private final OutputStream out = new ChannelOutputStream();
+    private volatile int readTimeoutMillis;
+
+    /**
+     * @param channel connected; belongs to this socket from now on
+     */
+    public ChannelSocket(SocketChannel channel) {
+        this.channel = channel;
+    }
+
+    /**
+     * Connects to a socket of the file system.
+     *
+     * @param timeoutMillis to wait for a server whose queue of connections is full; 0 for ever
+     */
+    public static ChannelSocket connect(Path file, int timeoutMillis) throws IOException {
+        SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
+        ChannelSocket socket = new ChannelSocket(channel);
+        try {
+            socket.withTimeout(
+                    timeoutMillis, () -> channel.connect(UnixDomainSocketAddress.of(file)));
+            return socket;
+        } catch (IOException e) {
+            channel.close();
+            throw e;
+        }
+    }
+
+    /**
+     * Waits for at least one byte, within {@link #getSoTimeout}; returns how many came, or -1 at
+     * the end.
+     */
+    protected int read(ByteBuffer target) throws IOException {
+        return withTimeout(readTimeoutMillis, () -> channel.read(target));
+    }
+
+    /** Takes all the bytes; the buffer is the caller's again afterwards. */
+    protected void write(ByteBuffer bytes) throws IOException {
+        while (bytes.hasRemaining()) channel.write(bytes);
+    }
+
+    private interface BlockingOperation<T> {
+        T call() throws IOException;
+    }
+
+    private <T> T withTimeout(int timeoutMillis, BlockingOperation<T> operation)
+            throws IOException {
+        if (timeoutMillis == 0) return operation.call();
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        done.orTimeout(timeoutMillis, TimeUnit.MILLISECONDS)
+                .exceptionally(timeout -> closeQuietly());
+        try {
+            return operation.call();
+        } catch (IOException e) {
+            throw done.isDone()
+                    ? new SocketTimeoutException("nothing came in " + timeoutMillis + " ms")
+                    : e;
+        } finally {
+            done.complete(null);
+        }
+    }
+
+    private Void closeQuietly() {
+        try {
+            channel.close();
+        } catch (IOException e) {
+            // It is of no use any more, which is all that was wanted.
+        }
+        return null;
+    }
+
+    @Override
+    public InputStream getInputStream() {
+        return in;
+    }
+
+    @Override
+    public OutputStream getOutputStream() {
+        return out;
+    }
+
+    @Override
+    public SocketChannel getChannel() {
+        return channel;
+    }
+
+    @Override
+    public void close() throws IOException {
+        channel.close();
+    }
+
+    @Override
+    public void shutdownInput() throws IOException {
+        channel.shutdownInput();
+    }
+
+    @Override
+    public void shutdownOutput() throws IOException {
+        channel.shutdownOutput();
+    }
+
+    @Override
+    public boolean isConnected() {
+        return channel.isConnected();
+    }
+
+    @Override
+    public boolean isBound() {
+        return true;
+    }
+
+    @Override
+    public boolean isClosed() {
+        return !channel.isOpen();
+    }
+
+    @Override
+    public boolean isInputShutdown() {
+        return isClosed();
+    }
+
+    @Override
+    public boolean isOutputShutdown() {
+        return isClosed();
+    }
+
+    /** There is none. */
+    @Override
+    public InetAddress getInetAddress() {
+        return InetAddress.getLoopbackAddress();
+    }
+
+    /** There is none. */
+    @Override
+    public InetAddress getLocalAddress() {
+        return InetAddress.getLoopbackAddress();
+    }
+
+    /** There is none. */
+    @Override
+    public int getPort() {
+        return 0;
+    }
+
+    /** There is none. */
+    @Override
+    public int getLocalPort() {
+        return 0;
+    }
+
+    @Override
+    public SocketAddress getRemoteSocketAddress() {
+        try {
+            return channel.getRemoteAddress();
+        } catch (IOException closed) {
+            return null;
+        }
+    }
+
+    @Override
+    public SocketAddress getLocalSocketAddress() {
+        try {
+            return channel.getLocalAddress();
+        } catch (IOException closed) {
+            return null;
+        }
+    }
+
+    @Override
+    public void setSoTimeout(int timeoutMillis) {
+        readTimeoutMillis = timeoutMillis;
+    }
+
+    @Override
+    public int getSoTimeout() {
+        return readTimeoutMillis;
+    }
+
+    @Override
+    public void setTcpNoDelay(boolean on) {}
+
+    @Override
+    public boolean getTcpNoDelay() {
+        return true;
+    }
+
+    @Override
+    public void setSoLinger(boolean on, int seconds) {}
+
+    @Override
+    public int getSoLinger() {
+        return -1;
+    }
+
+    @Override
+    public void setKeepAlive(boolean on) {}
+
+    @Override
+    public boolean getKeepAlive() {
+        return false;
+    }
+
+    @Override
+    public String toString() {
+        return "socket on " + channel;
+    }
+
+    /** {@code Channels.newInputStream} would not read while another thread writes. */
+    private final class ChannelInputStream extends InputStream {
+        @Override
+        public int read() throws IOException {
+            byte[] single = new byte[1];
+            return read(single, 0, 1) < 0 ? -1 : single[0] & 0xff;
+        }
+
+        @Override
+        public int read(byte[] bytes, int offset, int length) throws IOException {
+            Objects.checkFromIndexSize(offset, length, bytes.length);
+            if (length == 0) return 0;
+            return ChannelSocket.this.read(ByteBuffer.wrap(bytes, offset, length));
+        }
+
+        @Override
+        public void close() throws IOException {
+            ChannelSocket.this.close();
+        }
+    }
+
+    private final class ChannelOutputStream extends OutputStream {
+        @Override
+        public void write(int value) throws IOException {
+            write(new byte[] {(byte) value}, 0, 1);
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            ChannelSocket.this.write(ByteBuffer.wrap(bytes, offset, length));
+        }
+
+        @Override
+        public void close() throws IOException {
+            ChannelSocket.this.close();
+        }
+    }
+}

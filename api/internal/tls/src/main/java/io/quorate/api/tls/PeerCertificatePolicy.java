@@ -1,0 +1,118 @@
+package io.quorate.api.tls;
+
+import io.quorate.api.tls.x509.CommonName;
+import io.quorate.api.tls.x509.HostNameMatcher;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.CRLException;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509CRL;
+import java.security.cert.X509Certificate;
+import java.util.List;
+
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.X509ExtendedTrustManager;
+
+/**
+ * What etcd asks of a certificate on top of a signature that is trusted: the allowed names (TL-06),
+ * and of clients also that it was not revoked (TL-10) and names the address that they come from
+ * (TL-05). Its refusals end the handshake.
+ */
+final class PeerCertificatePolicy extends X509ExtendedTrustManager {
+    private final X509ExtendedTrustManager delegate;
+    private final TlsConfig config;
+
+    /**
+     * @param delegate judges signatures, and the names of servers
+     */
+    PeerCertificatePolicy(X509ExtendedTrustManager delegate, TlsConfig config) {
+        this.delegate = delegate;
+        this.config = config;
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
+            throws CertificateException {
+        delegate.checkClientTrusted(chain, type, socket);
+        checkAllowedNames(chain[0]);
+        if (!config.skipClientSanVerification()) {
+            String error = HostNameMatcher.checkClientAddress(chain[0], socket.getInetAddress());
+            if (!error.isEmpty()) throw new CertificateException(error);
+        }
+        checkRevocation(chain);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+            throws CertificateException {
+        delegate.checkClientTrusted(chain, type, engine);
+        checkAllowedNames(chain[0]);
+        checkRevocation(chain);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type)
+            throws CertificateException {
+        throw new CertificateException("a certificate is judged with its connection only");
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
+            throws CertificateException {
+        delegate.checkServerTrusted(chain, type, socket);
+        checkAllowedNames(chain[0]);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+            throws CertificateException {
+        delegate.checkServerTrusted(chain, type, engine);
+        checkAllowedNames(chain[0]);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type)
+            throws CertificateException {
+        throw new CertificateException("a certificate is judged with its connection only");
+    }
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+        return delegate.getAcceptedIssuers();
+    }
+
+    private void checkAllowedNames(X509Certificate certificate) throws CertificateException {
+        List<String> names = config.allowedCommonNames();
+        List<String> hosts = config.allowedHosts();
+        if (names.isEmpty() && hosts.isEmpty()) return;
+        if (CommonName.of(certificate).filter(names::contains).isPresent()) return;
+        if (hosts.stream().anyMatch(host -> HostNameMatcher.matchesHost(certificate, host))) return;
+        throw new CertificateException("client certificate authentication failed");
+    }
+
+    private void checkRevocation(X509Certificate[] chain) throws CertificateException {
+        if (config.crl().isEmpty()) return;
+        X509CRL crl = readCrl(config.crl().get());
+        for (X509Certificate certificate : chain) {
+            if (crl.getRevokedCertificate(certificate.getSerialNumber()) == null) continue;
+            String serial = certificate.getSerialNumber().toString(16);
+            throw new CertificateException(
+                    "transport: certificate serial "
+                            + (serial.length() % 2 == 0 ? serial : "0" + serial)
+                            + " revoked");
+        }
+    }
+
+    private static X509CRL readCrl(Path file) throws CertificateException {
+        try (InputStream in = Files.newInputStream(file)) {
+            return (X509CRL) CertificateFactory.getInstance("X.509").generateCRL(in);
+        } catch (IOException | CRLException e) {
+            throw new CertificateException("cannot read the revocation list " + file, e);
+        }
+    }
+}

@@ -1,0 +1,102 @@
+package io.quorate.api.tls;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.security.KeyManagementException;
+import java.security.NoSuchAlgorithmException;
+import java.security.Provider;
+import java.security.SecureRandom;
+import java.time.Duration;
+
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLContextSpi;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLServerSocketFactory;
+import javax.net.ssl.SSLSessionContext;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManager;
+
+/** A context that makes a fresh one for each engine; see {@link TlsContexts#listenerContext}. */
+final class ReloadingSslContext extends SSLContext {
+    private ReloadingSslContext(SSLContextSpi spi, Provider provider) {
+        super(spi, provider, "TLS");
+    }
+
+    static SSLContext of(TlsContexts contexts, String rejectionMessage, Duration handshakeTimeout) {
+        try {
+            SSLContext defaultContext = SSLContext.getDefault();
+            return new ReloadingSslContext(
+                    new Spi(contexts, rejectionMessage, handshakeTimeout, defaultContext),
+                    defaultContext.getProvider());
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("this Java has no TLS", e);
+        }
+    }
+
+    private static final class Spi extends SSLContextSpi {
+        private final TlsContexts contexts;
+        private final String rejectionMessage;
+        private final Duration handshakeTimeout;
+        private final SSLContext defaultContext;
+
+        Spi(
+                TlsContexts contexts,
+                String rejectionMessage,
+                Duration handshakeTimeout,
+                SSLContext defaultContext) {
+            this.contexts = contexts;
+            this.rejectionMessage = rejectionMessage;
+            this.handshakeTimeout = handshakeTimeout;
+            this.defaultContext = defaultContext;
+        }
+
+        @Override
+        protected SSLEngine engineCreateSSLEngine() {
+            return engineCreateSSLEngine(null, -1);
+        }
+
+        @Override
+        protected SSLEngine engineCreateSSLEngine(String host, int port) {
+            try {
+                SSLContext context = contexts.server();
+                SSLEngine engine =
+                        host == null
+                                ? context.createSSLEngine()
+                                : context.createSSLEngine(host, port);
+                engine.setUseClientMode(false);
+                return new ServerSslEngine(engine, contexts, rejectionMessage, handshakeTimeout);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+
+        @Override
+        protected void engineInit(KeyManager[] keys, TrustManager[] trust, SecureRandom random)
+                throws KeyManagementException {
+            throw new KeyManagementException("it has keys already");
+        }
+
+        // For callers that only look whether TLS is there.
+
+        @Override
+        protected SSLSocketFactory engineGetSocketFactory() {
+            return defaultContext.getSocketFactory();
+        }
+
+        @Override
+        protected SSLServerSocketFactory engineGetServerSocketFactory() {
+            return defaultContext.getServerSocketFactory();
+        }
+
+        @Override
+        protected SSLSessionContext engineGetServerSessionContext() {
+            return defaultContext.getServerSessionContext();
+        }
+
+        @Override
+        protected SSLSessionContext engineGetClientSessionContext() {
+            return defaultContext.getClientSessionContext();
+        }
+    }
+}

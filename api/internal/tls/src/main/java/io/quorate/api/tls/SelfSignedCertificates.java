@@ -1,0 +1,84 @@
+package io.quorate.api.tls;
+
+import static java.lang.System.Logger.Level.INFO;
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.DurableFiles;
+import io.quorate.api.tls.pem.Pem;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.time.ZonedDateTime;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A certificate that signs itself, for {@code --auto-tls} and {@code --peer-auto-tls} (TL-07): an
+ * EC key on P-521 of the organization {@code etcd}, valid for the hosts that are listened on.
+ */
+public final class SelfSignedCertificates {
+    private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
+
+    private static final Duration YEAR = Duration.ofDays(365);
+
+    private SelfSignedCertificates() {}
+
+    /** Where the pair lies. */
+    public record CertificateFiles(Path certificate, Path key) {}
+
+    /**
+     * The pair {@code cert.pem} and {@code key.pem} of a folder. One that is there is used as it
+     * is, even when it has run out; else it is made. An interrupted call leaves no certificate, so
+     * the next one makes a new pair.
+     *
+     * @param hosts names and addresses, IPv6 without brackets
+     * @param years how long a new one is valid
+     * @throws IllegalArgumentException for no years at all
+     * @throws IOException when it cannot be written
+     */
+    public static CertificateFiles loadOrGenerate(Path directory, List<String> hosts, long years)
+            throws IOException, GeneralSecurityException {
+        if (years < 1) {
+            throw new IllegalArgumentException(
+                    "selfSignedCertValidity is invalid,it should be greater than 0");
+        }
+        Path absolute = directory.toAbsolutePath();
+        CertificateFiles files =
+                new CertificateFiles(absolute.resolve("cert.pem"), absolute.resolve("key.pem"));
+        if (hasContent(files.certificate()) && hasContent(files.key())) return files;
+        DurableFiles.createDirectories(absolute, attribute("rwx------"));
+        // The certificate is written last, and an old one must never meet the new key.
+        if (Files.deleteIfExists(files.certificate())) DurableFiles.syncDirectory(absolute);
+        ZonedDateTime start = ZonedDateTime.now();
+        ZonedDateTime end = start.plus(YEAR.multipliedBy(years));
+        LOG.log(
+                WARNING,
+                "automatically generate certificates",
+                Map.of("certificate-validity-bound-not-after", end.toInstant().toString()));
+        var generator = new CertificateGenerator();
+        byte[] certificate = generator.certificate(hosts, start.toInstant(), end.toInstant());
+        write(files.key(), "rw-------", Pem.block("EC PRIVATE KEY", generator.privateKey()));
+        write(files.certificate(), "rw-r--r--", Pem.block("CERTIFICATE", certificate));
+        LOG.log(INFO, "created cert file", Map.of("path", files.certificate().toString()));
+        LOG.log(INFO, "created key file", Map.of("path", files.key().toString()));
+        return files;
+    }
+
+    private static void write(Path file, String permissions, String text) throws IOException {
+        DurableFiles.write(file, text.getBytes(StandardCharsets.US_ASCII), attribute(permissions));
+    }
+
+    private static boolean hasContent(Path file) throws IOException {
+        return Files.exists(file) && Files.size(file) > 0;
+    }
+
+    private static FileAttribute<?> attribute(String permissions) {
+        return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions));
+    }
+}

@@ -1,0 +1,106 @@
+package io.quorate.api.tls;
+
+import io.quorate.api.common.IpLiteral;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+import javax.net.ssl.SNIServerName;
+import javax.net.ssl.StandardConstants;
+
+/**
+ * Server Name Indication (RFC 6066, section 3) for any name that Go sends. {@link
+ * javax.net.ssl.SNIHostName} throws for underscores and for a trailing dot. Thread-safe.
+ */
+public final class ServerNames {
+    private static final int HANDSHAKE = 22;
+    private static final int CLIENT_HELLO = 1;
+    private static final int RECORD_HEADER_BYTES = 5;
+    private static final int MAX_RECORD_BYTES = 1 << 14;
+    private static final int SERVER_NAME_EXTENSION = 0;
+    private static final int MAX_NAME_BYTES = 255;
+
+    /** The length of the message, the legacy version and the random value. */
+    private static final int FIXED_FIELDS_BYTES = 3 + 2 + 32;
+
+    private ServerNames() {}
+
+    /**
+     * Returns the value for {@link javax.net.ssl.SSLParameters#setServerNames}: the host without
+     * trailing dots, or nothing for an IP address.
+     */
+    public static List<SNIServerName> of(String host) {
+        int end = host.length();
+        while (end > 0 && host.charAt(end - 1) == '.') end--;
+        String name = host.substring(0, end);
+        boolean address = IpLiteral.parse(IpLiteral.withoutZone(name)).isPresent();
+        return name.isEmpty() || address ? List.of() : List.of(new HostName(name));
+    }
+
+    /**
+     * Reads the first TLS record of a connection, for {@link #fromClientHello}.
+     *
+     * @return all bytes that were consumed; at most five if the peer does not start a handshake
+     */
+    public static byte[] readFirstRecord(InputStream in) throws IOException {
+        byte[] header = in.readNBytes(RECORD_HEADER_BYTES);
+        if (header.length < RECORD_HEADER_BYTES || header[0] != HANDSHAKE) return header;
+        int length = ByteBuffer.wrap(header).getChar(3);
+        if (length > MAX_RECORD_BYTES) return header;
+        byte[] body = in.readNBytes(length);
+        return ByteBuffer.allocate(header.length + body.length).put(header).put(body).array();
+    }
+
+    /**
+     * Extracts the server name from a ClientHello (RFC 8446, section 4.1.2), for logging only. The
+     * JDK does not report it, see {@link NetworkDefaults}.
+     *
+     * @param record the first bytes of a connection; its position is not changed
+     * @return empty if there is no name, or if the record is malformed or incomplete
+     */
+    public static String fromClientHello(ByteBuffer record) {
+        try {
+            ByteBuffer in = record.slice();
+            if (take(in, 3).get() != HANDSHAKE) return "";
+            ByteBuffer hello = take(in, in.getChar());
+            if (hello.get() != CLIENT_HELLO) return "";
+            take(hello, FIXED_FIELDS_BYTES);
+            // Skips the session ID, the cipher suites and the compression methods.
+            take(hello, hello.get() & 0xff);
+            take(hello, hello.getChar());
+            take(hello, hello.get() & 0xff);
+            ByteBuffer extensions = take(hello, hello.getChar());
+            while (extensions.hasRemaining()) {
+                int type = extensions.getChar();
+                ByteBuffer data = take(extensions, extensions.getChar());
+                if (type == SERVER_NAME_EXTENSION) return firstName(take(data, data.getChar()));
+            }
+            return "";
+        } catch (BufferUnderflowException e) {
+            return "";
+        }
+    }
+
+    private static String firstName(ByteBuffer names) {
+        if (names.get() != StandardConstants.SNI_HOST_NAME) return "";
+        ByteBuffer name = take(names, Math.min(names.getChar(), MAX_NAME_BYTES));
+        return StandardCharsets.UTF_8.decode(name).toString();
+    }
+
+    private static ByteBuffer take(ByteBuffer in, int length) {
+        if (length > in.remaining()) throw new BufferUnderflowException();
+        ByteBuffer taken = in.slice(in.position(), length);
+        in.position(in.position() + length);
+        return taken;
+    }
+
+    private static final class HostName extends SNIServerName {
+        HostName(String name) {
+            super(StandardConstants.SNI_HOST_NAME, name.getBytes(StandardCharsets.UTF_8));
+        }
+    }
+}

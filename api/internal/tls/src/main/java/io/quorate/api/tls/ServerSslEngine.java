@@ -1,0 +1,327 @@
+package io.quorate.api.tls;
+
+import static java.lang.System.Logger.Level.WARNING;
+
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLEngineResult;
+import javax.net.ssl.SSLEngineResult.HandshakeStatus;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSession;
+
+/**
+ * An engine that keeps to the rules of its {@link TlsContexts} whatever its user sets, logs the
+ * handshake that fails (TL-20), and ends the one that takes too long (TL-18): it interrupts the
+ * thread that waits for the other side, which closes the channel that it waits at.
+ *
+ * <p>After the handshake it rejects renegotiation, as Go's server does (and RFC 9113 §9.2.1
+ * requires), and hides TLS 1.3 key updates from a write in progress.
+ *
+ * <p>Used by the thread of its connection; the deadline comes from another.
+ */
+final class ServerSslEngine extends SSLEngine {
+    private static final System.Logger LOG = System.getLogger("io.quorate.api.tls");
+
+    private static final ScheduledThreadPoolExecutor TIMER = createTimer();
+
+    private final SSLEngine delegate;
+    private final TlsContexts contexts;
+    private final String rejectionMessage;
+    private final Duration handshakeTimeout;
+    private volatile boolean established;
+    // From the ClientHello, for the log.
+    private volatile String serverName = "";
+    private volatile boolean helloConsumed;
+    // Guarded by this.
+    private boolean handshakeEnded;
+    private Future<?> timeoutTask;
+
+    /**
+     * @param rejectionMessage what to log for a handshake that fails
+     * @param handshakeTimeout how long a handshake may take
+     */
+    ServerSslEngine(
+            SSLEngine delegate,
+            TlsContexts contexts,
+            String rejectionMessage,
+            Duration handshakeTimeout) {
+        super(delegate.getPeerHost(), delegate.getPeerPort());
+        this.delegate = delegate;
+        this.contexts = contexts;
+        this.rejectionMessage = rejectionMessage;
+        this.handshakeTimeout = handshakeTimeout;
+        setSSLParameters(delegate.getSSLParameters());
+    }
+
+    @Override
+    public void setSSLParameters(SSLParameters parameters) {
+        SSLParameters required = contexts.serverParameters();
+        parameters.setProtocols(required.getProtocols());
+        if (required.getCipherSuites() != null) {
+            parameters.setCipherSuites(required.getCipherSuites());
+        }
+        // Where nobody is asked, setting this would take back what "wanted" says; nobody wants.
+        parameters.setNeedClientAuth(required.getNeedClientAuth());
+        delegate.setSSLParameters(parameters);
+    }
+
+    @Override
+    public SSLEngineResult unwrap(ByteBuffer source, ByteBuffer[] target, int offset, int length)
+            throws SSLException {
+        try {
+            if (!helloConsumed) serverName = ServerNames.fromClientHello(source);
+            SSLEngineResult result = delegate.unwrap(source, target, offset, length);
+            if (!helloConsumed && result.bytesConsumed() > 0) helloConsumed = true;
+            // Key updates need no task; a new ClientHello does.
+            if (established && result.getHandshakeStatus() == HandshakeStatus.NEED_TASK) {
+                delegate.closeOutbound();
+                throw new SSLException("renegotiation is not supported");
+            }
+            return trackHandshake(result);
+        } catch (SSLException e) {
+            throw onFailure(e);
+        }
+    }
+
+    @Override
+    public SSLEngineResult wrap(ByteBuffer[] source, int offset, int length, ByteBuffer target)
+            throws SSLException {
+        try {
+            SSLEngineResult result = trackHandshake(delegate.wrap(source, offset, length, target));
+            if (established
+                    && result.getHandshakeStatus() == HandshakeStatus.NEED_WRAP
+                    && hasRemaining(source, offset, length)) {
+                // A key update is due (RFC 8446 §4.6.3). Helidon 4.5.0 would discard the remaining
+                // bytes to send it; the next wrap of those bytes sends it just as well.
+                return new SSLEngineResult(
+                        result.getStatus(),
+                        HandshakeStatus.NOT_HANDSHAKING,
+                        result.bytesConsumed(),
+                        result.bytesProduced());
+            }
+            return result;
+        } catch (SSLException e) {
+            throw onFailure(e);
+        }
+    }
+
+    private static boolean hasRemaining(ByteBuffer[] buffers, int offset, int length) {
+        return Arrays.stream(buffers, offset, offset + length).anyMatch(ByteBuffer::hasRemaining);
+    }
+
+    @Override
+    public void beginHandshake() throws SSLException {
+        try {
+            delegate.beginHandshake();
+        } catch (SSLException e) {
+            throw onFailure(e);
+        }
+    }
+
+    private SSLEngineResult trackHandshake(SSLEngineResult result) {
+        if (result.getHandshakeStatus() == HandshakeStatus.FINISHED) {
+            established = true;
+            markHandshakeEnded();
+        }
+        return result;
+    }
+
+    private SSLException onFailure(SSLException e) {
+        if (markHandshakeEnded()) log(String.valueOf(e.getMessage()));
+        return e;
+    }
+
+    private void log(String error) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("remote-addr", getPeerHost() + ":" + getPeerPort());
+        fields.put("server-name", serverName);
+        fields.put("error", error);
+        LOG.log(WARNING, rejectionMessage, fields);
+    }
+
+    /** The handshake is over, one way or the other; whether it was not so before. */
+    private synchronized boolean markHandshakeEnded() {
+        if (handshakeEnded) return false;
+        handshakeEnded = true;
+        if (timeoutTask != null) timeoutTask.cancel(false);
+        return true;
+    }
+
+    /** From now on the calling thread reads what the other side sends. */
+    private synchronized void startHandshakeTimeout() {
+        Thread reader = Thread.currentThread();
+        // One of a pool might serve somebody else by then.
+        if (handshakeEnded || timeoutTask != null || !reader.isVirtual()) return;
+        timeoutTask =
+                TIMER.schedule(
+                        () -> onHandshakeTimeout(reader),
+                        handshakeTimeout.toNanos(),
+                        TimeUnit.NANOSECONDS);
+    }
+
+    private void onHandshakeTimeout(Thread reader) {
+        if (!markHandshakeEnded()) return;
+        log("the handshake took longer than " + handshakeTimeout.toMillis() + " ms");
+        reader.interrupt();
+    }
+
+    private static ScheduledThreadPoolExecutor createTimer() {
+        var timer =
+                new ScheduledThreadPoolExecutor(
+                        1, Thread.ofPlatform().daemon().name("tls-deadlines").factory());
+        timer.setRemoveOnCancelPolicy(true);
+        return timer;
+    }
+
+    // ---- all else is the engine's
+
+    @Override
+    public Runnable getDelegatedTask() {
+        return delegate.getDelegatedTask();
+    }
+
+    @Override
+    public void closeInbound() throws SSLException {
+        delegate.closeInbound();
+    }
+
+    @Override
+    public boolean isInboundDone() {
+        return delegate.isInboundDone();
+    }
+
+    @Override
+    public void closeOutbound() {
+        markHandshakeEnded();
+        delegate.closeOutbound();
+    }
+
+    @Override
+    public boolean isOutboundDone() {
+        return delegate.isOutboundDone();
+    }
+
+    @Override
+    public String[] getSupportedCipherSuites() {
+        return delegate.getSupportedCipherSuites();
+    }
+
+    @Override
+    public String[] getEnabledCipherSuites() {
+        return delegate.getEnabledCipherSuites();
+    }
+
+    @Override
+    public void setEnabledCipherSuites(String[] suites) {
+        delegate.setEnabledCipherSuites(suites);
+    }
+
+    @Override
+    public String[] getSupportedProtocols() {
+        return delegate.getSupportedProtocols();
+    }
+
+    @Override
+    public String[] getEnabledProtocols() {
+        return delegate.getEnabledProtocols();
+    }
+
+    @Override
+    public void setEnabledProtocols(String[] protocols) {
+        delegate.setEnabledProtocols(protocols);
+    }
+
+    @Override
+    public SSLSession getSession() {
+        return delegate.getSession();
+    }
+
+    @Override
+    public SSLSession getHandshakeSession() {
+        return delegate.getHandshakeSession();
+    }
+
+    @Override
+    public HandshakeStatus getHandshakeStatus() {
+        return delegate.getHandshakeStatus();
+    }
+
+    @Override
+    public void setUseClientMode(boolean mode) {
+        delegate.setUseClientMode(mode);
+    }
+
+    @Override
+    public boolean getUseClientMode() {
+        return delegate.getUseClientMode();
+    }
+
+    @Override
+    public void setNeedClientAuth(boolean need) {
+        delegate.setNeedClientAuth(need);
+    }
+
+    @Override
+    public boolean getNeedClientAuth() {
+        return delegate.getNeedClientAuth();
+    }
+
+    @Override
+    public void setWantClientAuth(boolean want) {
+        delegate.setWantClientAuth(want);
+    }
+
+    @Override
+    public boolean getWantClientAuth() {
+        return delegate.getWantClientAuth();
+    }
+
+    @Override
+    public void setEnableSessionCreation(boolean flag) {
+        delegate.setEnableSessionCreation(flag);
+    }
+
+    @Override
+    public boolean getEnableSessionCreation() {
+        return delegate.getEnableSessionCreation();
+    }
+
+    @Override
+    public SSLParameters getSSLParameters() {
+        return delegate.getSSLParameters();
+    }
+
+    @Override
+    public String getApplicationProtocol() {
+        return delegate.getApplicationProtocol();
+    }
+
+    @Override
+    public String getHandshakeApplicationProtocol() {
+        return delegate.getHandshakeApplicationProtocol();
+    }
+
+    /** The web server's last word before it reads, and only for a connection. */
+    @Override
+    public void setHandshakeApplicationProtocolSelector(
+            BiFunction<SSLEngine, List<String>, String> selector) {
+        startHandshakeTimeout();
+        delegate.setHandshakeApplicationProtocolSelector(selector);
+    }
+
+    @Override
+    public BiFunction<SSLEngine, List<String>, String> getHandshakeApplicationProtocolSelector() {
+        return delegate.getHandshakeApplicationProtocolSelector();
+    }
+}

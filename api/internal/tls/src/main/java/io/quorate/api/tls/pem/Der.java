@@ -1,0 +1,96 @@
+package io.quorate.api.tls.pem;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** ASN.1 in its distinguished encoding (X.690), as far as keys and certificates need it. */
+public final class Der {
+    private Der() {}
+
+    public static byte[] sequence(byte[]... parts) {
+        return tagged(0x30, parts);
+    }
+
+    public static byte[] octetString(byte[] value) {
+        return tagged(4, value);
+    }
+
+    /** A bit string of whole bytes. */
+    public static byte[] bitString(byte[] value) {
+        return tagged(3, new byte[] {0}, value);
+    }
+
+    /** A tag, the length of the parts, the parts. */
+    public static byte[] tagged(int tag, byte[]... parts) {
+        int length = 0;
+        for (byte[] part : parts) length += part.length;
+        ByteArrayOutputStream out = new ByteArrayOutputStream(length + 5);
+        out.write(tag);
+        if (length < 128) {
+            out.write(length);
+        } else if (length < 256) {
+            out.write(0x81);
+            out.write(length);
+        } else {
+            out.write(0x82);
+            out.write(length >> 8);
+            out.write(length);
+        }
+        for (byte[] part : parts) out.writeBytes(part);
+        return out.toByteArray();
+    }
+
+    /** A tag and what stands behind its length. */
+    public record Field(int tag, byte[] content) {}
+
+    /**
+     * What the first field with this tag in a sequence holds; empty when there is none.
+     *
+     * @throws IOException for bytes that end too early
+     */
+    static Optional<byte[]> field(byte[] sequence, int tag) throws IOException {
+        return fields(fields(sequence).getFirst().content).stream()
+                .filter(field -> field.tag == tag)
+                .map(Field::content)
+                .findFirst();
+    }
+
+    /**
+     * All values that stand one after the other.
+     *
+     * @throws IOException for bytes that end too early
+     */
+    public static List<Field> fields(byte[] values) throws IOException {
+        try {
+            List<Field> fields = new ArrayList<>();
+            ByteBuffer in = ByteBuffer.wrap(values);
+            while (in.hasRemaining()) {
+                int tag = in.get(in.position()) & 255;
+                fields.add(new Field(tag, content(in)));
+            }
+            return fields;
+        } catch (BufferUnderflowException e) {
+            throw new IOException("a value is cut short", e);
+        }
+    }
+
+    /** Takes the next value, and returns what stands behind its tag and its length. */
+    private static byte[] content(ByteBuffer in) {
+        in.get();
+        int length = in.get() & 255;
+        if (length > 127) {
+            int bytes = length & 127;
+            length = 0;
+            for (int i = 0; i < bytes; i++) length = length << 8 | in.get() & 255;
+        }
+        if (length < 0 || length > in.remaining()) throw new BufferUnderflowException();
+        byte[] content = new byte[length];
+        in.get(content);
+        return content;
+    }
+}

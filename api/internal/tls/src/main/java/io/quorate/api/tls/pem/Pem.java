@@ -1,0 +1,368 @@
+package io.quorate.api.tls.pem;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.ECPrivateKey;
+import java.security.interfaces.EdECPrivateKey;
+import java.security.interfaces.RSAPrivateCrtKey;
+import java.security.spec.InvalidKeySpecException;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.RSAPrivateKeySpec;
+import java.security.spec.RSAPublicKeySpec;
+import java.security.spec.X509EncodedKeySpec;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+
+/** Certificates and keys out of PEM files (RFC 7468), in the forms that openssl and Go write. */
+public final class Pem {
+    private static final String BEGIN = "-----BEGIN ";
+    private static final String END = "-----END ";
+    private static final String DASHES = "-----";
+
+    /** The byte order mark of UTF-8, read as ISO 8859-1. */
+    private static final String BOM = "\u00ef\u00bb\u00bf";
+
+    /** RFC 7468, section 5.1: the label of certificates, and its historical forms. */
+    private static final List<String> CERTIFICATE_LABELS =
+            List.of("CERTIFICATE", "X509 CERTIFICATE", "X.509 CERTIFICATE");
+
+    private static final int INTEGER = 2;
+    private static final int OCTET_STRING = 4;
+    private static final int SEQUENCE = 0x30;
+
+    private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA");
+
+    private static final byte[] VERSION_0 = {2, 1, 0};
+
+    /** SEQUENCE { rsaEncryption, NULL } */
+    private static final byte[] RSA = {
+        0x30, 13, 6, 9, 0x2a, (byte) 0x86, 0x48, (byte) 0x86, (byte) 0xf7, 13, 1, 1, 1, 5, 0
+    };
+
+    /** id-ecPublicKey */
+    private static final byte[] EC = {6, 7, 0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 2, 1};
+
+    private Pem() {}
+
+    private record Block(String label, boolean encrypted, byte[] der) {}
+
+    /**
+     * All certificates of a file.
+     *
+     * @throws IOException for a file that cannot be read or has none, in Go's words where they say
+     *     enough
+     * @throws GeneralSecurityException for one that is no certificate
+     */
+    public static List<X509Certificate> certificates(Path file)
+            throws IOException, GeneralSecurityException {
+        return certificates(file, read(file));
+    }
+
+    /** As above, of what was read already. */
+    public static List<X509Certificate> certificates(Path name, byte[] file)
+            throws IOException, GeneralSecurityException {
+        List<X509Certificate> found = new ArrayList<>();
+        for (byte[] der : encodedCertificates(file)) found.add(certificate(der));
+        if (found.isEmpty()) {
+            throw new IOException(name + " holds no PEM certificate");
+        }
+        return found;
+    }
+
+    /** Returns the DER encoding of each certificate in a file; possibly none. */
+    public static List<byte[]> encodedCertificates(byte[] file) {
+        return blocks(file).stream()
+                .filter(block -> CERTIFICATE_LABELS.contains(block.label()))
+                .map(Block::der)
+                .toList();
+    }
+
+    public static X509Certificate certificate(byte[] der) throws GeneralSecurityException {
+        return (X509Certificate)
+                CertificateFactory.getInstance("X.509")
+                        .generateCertificate(new ByteArrayInputStream(der));
+    }
+
+    /**
+     * The first private key of a file: PKCS #8, PKCS #1 or SEC 1, unencrypted. As in Go, the
+     * content decides the format, and any label that ends in {@code PRIVATE KEY} is accepted.
+     *
+     * @throws IOException for a file that cannot be read or has none
+     * @throws GeneralSecurityException for a key of an unknown kind
+     */
+    public static PrivateKey privateKey(Path file) throws IOException, GeneralSecurityException {
+        return privateKey(file.toString(), read(file));
+    }
+
+    /**
+     * As {@link #privateKey(Path)}, of what was read already.
+     *
+     * @param name of the file, for errors
+     */
+    public static PrivateKey privateKey(String name, byte[] file)
+            throws IOException, GeneralSecurityException {
+        return decodePrivateKey(name, toPkcs8(name, file));
+    }
+
+    /**
+     * The first public key of a file: one by itself, in X.509's form or PKCS #1, or that of a
+     * certificate.
+     *
+     * @param name of the file, for errors
+     * @throws IOException for a file that has none
+     * @throws GeneralSecurityException for a key of an unknown kind
+     */
+    public static PublicKey publicKey(String name, byte[] file)
+            throws IOException, GeneralSecurityException {
+        for (Block block : blocks(file)) {
+            switch (block.label()) {
+                case "PUBLIC KEY" -> {
+                    return decodePublicKey(name, block.der());
+                }
+                case "RSA PUBLIC KEY" -> {
+                    return decodePublicKey(name, Der.sequence(RSA, Der.bitString(block.der())));
+                }
+                case "CERTIFICATE" -> {
+                    return certificate(block.der()).getPublicKey();
+                }
+                default -> {
+                    // Curve parameters may stand in the same file.
+                }
+            }
+        }
+        throw new IOException(name + " holds no PEM public key");
+    }
+
+    /**
+     * The public key that belongs to the first private key of a file; empty when the file does not
+     * tell it, which happens with keys on curves that neither openssl nor Go wrote.
+     *
+     * @param name of the file, for errors
+     * @throws IOException for a file that has no private key
+     * @throws GeneralSecurityException for a key of an unknown kind
+     */
+    public static Optional<PublicKey> derivePublicKey(String name, byte[] file)
+            throws IOException, GeneralSecurityException {
+        byte[] pkcs8 = toPkcs8(name, file);
+        return switch (decodePrivateKey(name, pkcs8)) {
+            case RSAPrivateCrtKey rsa ->
+                    Optional.of(
+                            KeyFactory.getInstance("RSA")
+                                    .generatePublic(
+                                            new RSAPublicKeySpec(
+                                                    rsa.getModulus(), rsa.getPublicExponent())));
+            case ECPrivateKey ec -> publicPoint(name, pkcs8);
+            case EdECPrivateKey ed -> Optional.of(derivePublicKey(ed));
+            default -> Optional.empty();
+        };
+    }
+
+    /** It stands in SEC 1's optional field [1] (RFC 5915). */
+    private static Optional<PublicKey> publicPoint(String name, byte[] pkcs8)
+            throws IOException, GeneralSecurityException {
+        byte[] algorithm = Der.field(pkcs8, 0x30).orElseThrow();
+        Optional<byte[]> point = Der.field(Der.field(pkcs8, 4).orElseThrow(), 0xa1);
+        return point.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        decodePublicKey(name, Der.sequence(Der.sequence(algorithm), point.get())));
+    }
+
+    /**
+     * No file has it, for it follows from the private key (RFC 8032 §5.1.5). The JDK computes it
+     * when it makes a pair of such keys, out of 32 random bytes: here they are those of the key.
+     */
+    private static PublicKey derivePublicKey(EdECPrivateKey key) throws GeneralSecurityException {
+        byte[] seed = key.getBytes().orElseThrow();
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EdDSA");
+        generator.initialize(key.getParams(), new FixedRandom(seed));
+        return generator.generateKeyPair().getPublic();
+    }
+
+    private static final class FixedRandom extends SecureRandom {
+        private static final long serialVersionUID = 1;
+        private final byte[] fixedBytes;
+
+        FixedRandom(byte[] bytes) {
+            fixedBytes = bytes;
+        }
+
+        @Override
+        public void nextBytes(byte[] bytes) {
+            System.arraycopy(fixedBytes, 0, bytes, 0, bytes.length);
+        }
+    }
+
+    public static byte[] read(Path file) throws IOException {
+        try {
+            return Files.readAllBytes(file);
+        } catch (NoSuchFileException e) {
+            throw new IOException("open " + file + ": no such file or directory", e);
+        } catch (AccessDeniedException e) {
+            throw new IOException("open " + file + ": permission denied", e);
+        }
+    }
+
+    /**
+     * Splits a file like Go's {@code pem.Decode}: boundaries count only at the start of a line, so
+     * a block can be commented out, and malformed blocks are skipped.
+     */
+    private static List<Block> blocks(byte[] file) {
+        String text = new String(file, StandardCharsets.ISO_8859_1);
+        List<Block> blocks = new ArrayList<>();
+        String label = null;
+        List<String> body = new ArrayList<>();
+        for (String raw : text.substring(text.startsWith(BOM) ? BOM.length() : 0).split("\n")) {
+            String line = raw.stripTrailing();
+            if (line.startsWith(BEGIN) && line.endsWith(DASHES)) {
+                label = line.substring(BEGIN.length(), line.length() - DASHES.length());
+                body.clear();
+            } else if (label != null && line.startsWith(END)) {
+                if (line.equals(END + label + DASHES)) block(label, body).ifPresent(blocks::add);
+                label = null;
+            } else if (label != null) {
+                body.add(line);
+            }
+        }
+        return blocks;
+    }
+
+    /** Decodes the lines between the boundaries: optional headers (RFC 1421), then Base64. */
+    private static Optional<Block> block(String label, List<String> lines) {
+        List<String> headers = lines.stream().takeWhile(line -> line.contains(":")).toList();
+        boolean encrypted =
+                label.startsWith("ENCRYPTED ")
+                        || headers.stream().anyMatch(header -> header.startsWith("DEK-Info"));
+        String base64 = String.join("", lines.subList(headers.size(), lines.size()));
+        try {
+            byte[] der = Base64.getDecoder().decode(base64.replaceAll("[ \t\r]", ""));
+            return Optional.of(new Block(label, encrypted, der));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** The first private key of a file in the form of PKCS #8, whatever form it has there. */
+    private static byte[] toPkcs8(String name, byte[] file) throws IOException {
+        for (Block block : blocks(file)) {
+            // Certificates and curve parameters may stand in the same file.
+            if (!(" " + block.label()).endsWith(" PRIVATE KEY")) continue;
+            if (block.encrypted()) {
+                throw new IOException(name + " is encrypted; decrypt it with openssl pkey");
+            }
+            // All three formats are a sequence that starts with a version.
+            List<Der.Field> fields = sequence(block.der());
+            return switch (fields.size() < 2 ? 0 : fields.get(1).tag()) {
+                case SEQUENCE -> block.der();
+                case INTEGER -> wrapInPkcs8(RSA, block.der());
+                case OCTET_STRING -> wrapInPkcs8(ecAlgorithm(name, block.der()), block.der());
+                default ->
+                        throw new IOException(
+                                "tls: failed to parse private key: "
+                                        + name
+                                        + " is not in PKCS #8, PKCS #1 or SEC 1 format");
+            };
+        }
+        throw new IOException(name + " holds no PEM private key");
+    }
+
+    /** Returns the fields of a DER sequence; none if the bytes are something else. */
+    private static List<Der.Field> sequence(byte[] der) {
+        try {
+            List<Der.Field> values = Der.fields(der);
+            boolean sequence = !values.isEmpty() && values.getFirst().tag() == SEQUENCE;
+            return sequence ? Der.fields(values.getFirst().content()) : List.of();
+        } catch (IOException e) {
+            return List.of();
+        }
+    }
+
+    /**
+     * Reads an RSA key with more than two primes (RFC 8017, appendix A.1.2), which Go accepts and
+     * the JDK does not parse. The modulus and the private exponent suffice for signing.
+     */
+    private static Optional<RSAPrivateKeySpec> multiPrimeRsa(byte[] pkcs8) {
+        List<Der.Field> outer = sequence(pkcs8);
+        if (outer.size() < 3 || !Arrays.equals(Der.sequence(outer.get(1).content()), RSA)) {
+            return Optional.empty();
+        }
+        List<Der.Field> key = sequence(outer.get(2).content());
+        if (key.size() < 4 || !Arrays.equals(key.getFirst().content(), new byte[] {1})) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new RSAPrivateKeySpec(
+                        new BigInteger(1, key.get(1).content()),
+                        new BigInteger(1, key.get(3).content())));
+    }
+
+    private static PrivateKey decodePrivateKey(String name, byte[] pkcs8)
+            throws GeneralSecurityException {
+        Optional<RSAPrivateKeySpec> multiPrime = multiPrimeRsa(pkcs8);
+        if (multiPrime.isPresent()) {
+            return KeyFactory.getInstance("RSA").generatePrivate(multiPrime.get());
+        }
+        for (String algorithm : ALGORITHMS) {
+            try {
+                return KeyFactory.getInstance(algorithm)
+                        .generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
+            } catch (InvalidKeySpecException e) {
+                // Another algorithm's.
+            }
+        }
+        throw new GeneralSecurityException(name + " is not an RSA, EC or Ed25519 key");
+    }
+
+    private static PublicKey decodePublicKey(String name, byte[] der)
+            throws GeneralSecurityException {
+        for (String algorithm : ALGORITHMS) {
+            try {
+                return KeyFactory.getInstance(algorithm)
+                        .generatePublic(new X509EncodedKeySpec(der));
+            } catch (InvalidKeySpecException e) {
+                // Another algorithm's.
+            }
+        }
+        throw new GeneralSecurityException(name + " is not an RSA, EC or Ed25519 key");
+    }
+
+    /** PKCS #8 around an older form: version, algorithm, the key as an octet string. */
+    private static byte[] wrapInPkcs8(byte[] algorithm, byte[] key) {
+        return Der.sequence(VERSION_0, algorithm, Der.octetString(key));
+    }
+
+    /** The curve stands in SEC 1's optional field [0] (RFC 5915), which everybody writes. */
+    private static byte[] ecAlgorithm(String name, byte[] sec1) throws IOException {
+        byte[] curve =
+                Der.field(sec1, 0xa0)
+                        .orElseThrow(() ->
+                                new IOException(
+                                        name
+                                                + " does not name its curve; rewrite it with"
+                                                + " openssl pkey"));
+        return Der.sequence(EC, curve);
+    }
+
+    /** One block of a PEM file, its lines as long as openssl's and Go's. */
+    public static String block(String label, byte[] der) {
+        String lines = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
+        return "-----BEGIN " + label + "-----\n" + lines + "\n-----END " + label + "-----\n";
+    }
+}

@@ -1,0 +1,175 @@
+package io.quorate.api.tls.x509;
+
+import io.quorate.api.common.HostLookup;
+import io.quorate.api.common.IpLiteral;
+
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Which hosts a certificate stands for, by the rules of Go's {@code crypto/x509} and etcd's. */
+public final class HostNameMatcher {
+    private static final int DNS_NAME = 2;
+    private static final int IP_ADDRESS = 7;
+
+    /** Possessive, because a greedy group takes a stack frame for each repetition. */
+    private static final String LABELS = "[a-z0-9_][a-z0-9_-]*(?:\\.[a-z0-9_][a-z0-9_-]*)*+";
+
+    private static final Pattern HOST_NAME = Pattern.compile(LABELS);
+    private static final Pattern HOST_PATTERN = Pattern.compile("(\\*\\.)?" + LABELS);
+
+    private HostNameMatcher() {}
+
+    /** Whether a text is an IP address rather than a name. */
+    public static boolean isAddress(String host) {
+        return parseAddress(host).isPresent();
+    }
+
+    /** Parses an IP address, ignoring brackets and a zone. */
+    public static Optional<InetAddress> parseAddress(String host) {
+        boolean bracketed = host.startsWith("[") && host.endsWith("]");
+        String bare = bracketed ? host.substring(1, host.length() - 1) : host;
+        return IpLiteral.parse(IpLiteral.withoutZone(bare));
+    }
+
+    public static List<String> dnsNames(X509Certificate certificate) {
+        return names(certificate, DNS_NAME);
+    }
+
+    public static List<String> addresses(X509Certificate certificate) {
+        return names(certificate, IP_ADDRESS);
+    }
+
+    private static List<String> names(X509Certificate certificate, int kind) {
+        List<String> found = new ArrayList<>();
+        try {
+            for (SubjectAlternativeNames.Name name : SubjectAlternativeNames.of(certificate)) {
+                if (name.kind() == kind) found.add(name.value());
+            }
+        } catch (CertificateParsingException e) {
+            // Verifier rejects such a certificate.
+        }
+        return found;
+    }
+
+    /** Whether a certificate stands for a host; only its alternative names count. */
+    public static boolean matchesHost(X509Certificate certificate, String host) {
+        if (isAddress(host)) {
+            return addresses(certificate).stream()
+                    .anyMatch(address -> isSameAddress(address, host));
+        }
+        return dnsNames(certificate).stream().anyMatch(pattern -> matches(pattern, host));
+    }
+
+    private static boolean isSameAddress(String a, String b) {
+        Optional<InetAddress> first = parseAddress(a);
+        return first.isPresent() && first.equals(parseAddress(b));
+    }
+
+    /**
+     * RFC 6125 §6.4.3: a star stands for the whole first label. What is no host name matches only
+     * itself.
+     */
+    private static boolean matches(String pattern, String host) {
+        String lowerPattern = pattern.toLowerCase(Locale.ROOT);
+        String name = host.toLowerCase(Locale.ROOT);
+        String bare = stripTrailingDot(name);
+        if (!HOST_NAME.matcher(bare).matches() || !HOST_PATTERN.matcher(lowerPattern).matches()) {
+            return lowerPattern.equals(name) && !name.isEmpty() && !name.equals(".");
+        }
+        if (!lowerPattern.startsWith("*.")) return lowerPattern.equals(bare);
+        int dot = bare.indexOf('.');
+        return dot > 0 && lowerPattern.substring(1).equals(bare.substring(dot));
+    }
+
+    private static String stripTrailingDot(String host) {
+        return host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
+    }
+
+    /** Whether there is an alternative name of a kind that anybody here looks at. */
+    static boolean hasSupportedNames(X509Certificate certificate) {
+        return GeneralSubtree.KINDS.keySet().stream()
+                .anyMatch(kind -> !names(certificate, kind).isEmpty());
+    }
+
+    /**
+     * Whether a certificate stands for none of some hosts.
+     *
+     * @param hosts none for any
+     * @return why not for the last one, in Go's words
+     */
+    public static Optional<String> findMismatch(X509Certificate certificate, List<String> hosts) {
+        if (hosts.isEmpty() || hosts.stream().anyMatch(host -> matchesHost(certificate, host))) {
+            return Optional.empty();
+        }
+        String host = hosts.getLast();
+        String commonName = CommonName.of(certificate).orElse("");
+        if (certificate.getExtensionValue(SubjectAlternativeNames.OID) == null
+                && matches(commonName, host)) {
+            return Optional.of(
+                    "x509: certificate relies on legacy Common Name field, use SANs instead");
+        }
+        boolean address = isAddress(host);
+        List<String> valid = address ? addresses(certificate) : dnsNames(certificate);
+        if (valid.isEmpty()) {
+            return Optional.of(
+                    (address
+                                    ? "x509: cannot validate certificate for %s because it doesn't"
+                                            + " contain any IP SANs"
+                                    : "x509: certificate is not valid for any names, but wanted to"
+                                            + " match %s")
+                            .formatted(host));
+        }
+        return Optional.of(
+                "x509: certificate is valid for " + String.join(", ", valid) + ", not " + host);
+    }
+
+    /**
+     * Whether a certificate may come from this address (TL-05): it names the address, or a name
+     * that leads to it or that it leads to. One without names may come from anywhere.
+     *
+     * @return why not, or empty
+     */
+    public static String checkClientAddress(X509Certificate certificate, InetAddress remote) {
+        List<String> addresses = addresses(certificate);
+        List<String> names = dnsNames(certificate);
+        String host = remote.getHostAddress();
+        if (addresses.isEmpty() && names.isEmpty()) return "";
+        if (addresses.stream().anyMatch(address -> isSameAddress(address, host))) return "";
+        if (names.isEmpty()) {
+            return "x509: certificate is valid for "
+                    + String.join(", ", addresses)
+                    + ", not "
+                    + host;
+        }
+        if (resolvesTo(names, remote)) return "";
+        String quoted =
+                names.stream().map(name -> '"' + name + '"').collect(Collectors.joining(" "));
+        return "tls: \"" + host + "\" does not match any of DNSNames [" + quoted + "]";
+    }
+
+    private static boolean resolvesTo(List<String> names, InetAddress remote) {
+        String reverse = remote.getCanonicalHostName();
+        for (String name : names) {
+            boolean wildcard = name.startsWith("*.");
+            if (wildcard ? reverse.endsWith(name.substring(1)) : reverse.equals(name)) return true;
+        }
+        for (String name : names) {
+            // The JDK would resolve an empty name to the loopback address.
+            if (name.isEmpty() || name.startsWith("*.")) continue;
+            try {
+                if (HostLookup.addresses(name).contains(remote)) return true;
+            } catch (UnknownHostException e) {
+                // Another name may lead there.
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,27 @@
+package io.quorate.api.tls.x509;
+
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+
+/** Why a certificate is refused, in the words of Go's {@code crypto/x509}, and which one it is. */
+final class InvalidCertificateException extends CertificateException {
+    private static final long serialVersionUID = 1;
+
+    private final String reason;
+
+    InvalidCertificateException(String reason, X509Certificate certificate) {
+        super(reason + "; the certificate is " + describe(certificate));
+        this.reason = reason;
+    }
+
+    /** Without the certificate. */
+    String reason() {
+        return reason;
+    }
+
+    private static String describe(X509Certificate certificate) {
+        String subject = certificate.getSubjectX500Principal().getName();
+        String serial = certificate.getSerialNumber().toString(16);
+        return subject.isEmpty() ? "number " + serial : "\"" + subject + "\", number " + serial;
+    }
+}

@@ -1,0 +1,98 @@
+package io.quorate.api.tls.x509;
+
+import io.quorate.api.tls.pem.Der;
+
+import java.io.IOException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.stream.Stream;
+
+/**
+ * Which names a signer may sign for (RFC 5280 §4.2.1.10), as Go reads it. Only alternative names
+ * count: anybody may sign a certificate without any, where the JDK would take its common name for a
+ * host.
+ *
+ * @param permitted a name must be below one of those that are of its kind, if there are any
+ * @param excluded a name must be below none of these
+ */
+public record NameConstraints(List<GeneralSubtree> permitted, List<GeneralSubtree> excluded) {
+    private static final String OID = "2.5.29.30";
+    private static final int PERMITTED_SUBTREES_TAG = 0xa0;
+
+    /**
+     * Those of a signer.
+     *
+     * @throws CertificateException when they cannot be read, or when some are of a kind that nobody
+     *     here can check but must
+     */
+    public static NameConstraints of(X509Certificate issuer) throws CertificateException {
+        byte[] extension = issuer.getExtensionValue(OID);
+        if (extension == null) return new NameConstraints(List.of(), List.of());
+        List<GeneralSubtree> permitted = new ArrayList<>();
+        List<GeneralSubtree> excluded = new ArrayList<>();
+        try {
+            byte[] octets = Der.fields(extension).getFirst().content();
+            for (Der.Field list : Der.fields(Der.fields(octets).getFirst().content())) {
+                List<GeneralSubtree> trees =
+                        list.tag() == PERMITTED_SUBTREES_TAG ? permitted : excluded;
+                for (Der.Field tree : Der.fields(list.content())) {
+                    trees.add(GeneralSubtree.of(Der.fields(tree.content()).getFirst()));
+                }
+            }
+        } catch (IOException | NoSuchElementException e) {
+            throw new InvalidCertificateException(
+                    "x509: invalid NameConstraints extension", issuer);
+        }
+        if (permitted.isEmpty() && excluded.isEmpty()) {
+            throw new InvalidCertificateException("x509: empty name constraints extension", issuer);
+        }
+        boolean allSupported =
+                Stream.concat(permitted.stream(), excluded.stream())
+                        .allMatch(GeneralSubtree::isSupported);
+        if (!allSupported && issuer.getCriticalExtensionOIDs().contains(OID)) {
+            throw new InvalidCertificateException("x509: unhandled critical extension", issuer);
+        }
+        return new NameConstraints(permitted, excluded);
+    }
+
+    /**
+     * Looks at all alternative names of certificates.
+     *
+     * @throws CertificateException for one that the signer may not sign for
+     */
+    public void check(List<X509Certificate> signed) throws CertificateException {
+        if (permitted.isEmpty() && excluded.isEmpty()) return;
+        for (X509Certificate certificate : signed) {
+            for (SubjectAlternativeNames.Name name : SubjectAlternativeNames.of(certificate)) {
+                String violation = violation(name.kind(), name.value());
+                if (!violation.isEmpty()) {
+                    throw new InvalidCertificateException(
+                            "x509: a root or intermediate certificate is not authorized to sign"
+                                    + " for this name: "
+                                    + violation,
+                            certificate);
+                }
+            }
+        }
+    }
+
+    private String violation(int kind, String name) {
+        String description = GeneralSubtree.KINDS.get(kind) + " \"" + name + "\"";
+        String host = GeneralSubtree.hostOf(kind, name);
+        if (host.isEmpty()) return description + " cannot be matched against constraints";
+        List<GeneralSubtree> sameType =
+                permitted.stream().filter(tree -> tree.kind() == kind).toList();
+        if (!sameType.isEmpty() && sameType.stream().noneMatch(tree -> tree.contains(name, host))) {
+            return description + " is not permitted by any constraint";
+        }
+        for (GeneralSubtree tree : excluded) {
+            if (tree.kind() == kind && (tree.contains(name, host) || tree.overlapsWildcard(host))) {
+                return description + " is excluded by constraint " + tree;
+            }
+        }
+        return "";
+    }
+}

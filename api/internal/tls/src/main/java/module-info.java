@@ -1,0 +1,12 @@
+/** TLS by PEM files as etcd's flags name them: for listeners, for clients, and made on the spot. */
+module io.quorate.api.tls {
+    requires io.quorate.api.common;
+    requires java.naming;
+    // Modules that call SelfSigned require these; etcdctl and the gateway start faster without.
+    requires static org.bouncycastle.pkix;
+    requires static org.bouncycastle.provider;
+
+    exports io.quorate.api.tls;
+    exports io.quorate.api.tls.pem;
+    exports io.quorate.api.tls.x509;
+}

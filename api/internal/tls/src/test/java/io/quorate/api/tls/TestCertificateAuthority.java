@@ -1,0 +1,143 @@
+package io.quorate.api.tls;
+
+import io.quorate.api.tls.pem.Der;
+import io.quorate.api.tls.pem.Pem;
+import io.quorate.api.tls.x509.HostNameMatcher;
+
+import java.math.BigInteger;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.Signature;
+import java.security.spec.ECGenParameterSpec;
+import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Signs certificates and revokes them. */
+final class TestCertificateAuthority {
+    private static final byte[] ALGORITHM = Der.sequence(TestDer.oid("1.2.840.10045.4.3.2"));
+
+    private final Path directory;
+    private final KeyPair caKeyPair = generateKeyPair();
+    private final byte[] name;
+    private int serial = 0xab00;
+
+    TestCertificateAuthority(Path directory) throws Exception {
+        this.directory = directory;
+        this.name = name("test authority");
+        byte[] basicConstraints =
+                Der.sequence(
+                        TestDer.oid("2.5.29.19"),
+                        TestDer.yes(),
+                        Der.octetString(Der.sequence(TestDer.yes())));
+        byte[] signed = certificate(name, caKeyPair, basicConstraints);
+        Files.writeString(certificate(), Pem.block("CERTIFICATE", signed));
+    }
+
+    /** The certificate that is trusted by all that trust this authority. */
+    Path certificate() {
+        return directory.resolve("ca.pem");
+    }
+
+    /**
+     * A certificate and its key, as {@code NAME.pem} and {@code NAME.key}.
+     *
+     * @param hosts names and addresses; may be empty
+     */
+    TlsConfig issue(String file, String commonName, String... hosts) throws Exception {
+        KeyPair keys = generateKeyPair();
+        List<byte[]> names = new ArrayList<>();
+        for (String host : hosts) {
+            names.add(
+                    HostNameMatcher.isAddress(host)
+                            ? Der.tagged(0x87, InetAddress.getByName(host).getAddress())
+                            : Der.tagged(0x82, host.getBytes()));
+        }
+        byte[] subjectAltNames = Der.octetString(Der.sequence(names.toArray(byte[][]::new)));
+        byte[][] extensions =
+                hosts.length == 0
+                        ? new byte[0][]
+                        : new byte[][] {Der.sequence(TestDer.oid("2.5.29.17"), subjectAltNames)};
+        Path certificate = directory.resolve(file + ".pem");
+        byte[] signed = certificate(name(commonName), keys, extensions);
+        Files.writeString(certificate, Pem.block("CERTIFICATE", signed));
+        Path key = directory.resolve(file + ".key");
+        Files.writeString(key, Pem.block("PRIVATE KEY", keys.getPrivate().getEncoded()));
+        return new TlsConfig(
+                Optional.of(certificate),
+                Optional.of(key),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of(certificate()),
+                true,
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                false,
+                false);
+    }
+
+    /** A list with the serial numbers of these certificates, in DER (RFC 5280 §5.1). */
+    Path revoke(TlsConfig... revoked) throws Exception {
+        ZonedDateTime now = ZonedDateTime.now();
+        List<byte[]> entries = new ArrayList<>();
+        for (TlsConfig files : revoked) {
+            BigInteger serialNumber =
+                    Pem.certificates(files.certificate().get()).getFirst().getSerialNumber();
+            entries.add(Der.sequence(TestDer.integer(serialNumber), TestDer.time(now)));
+        }
+        byte[] all = entries.isEmpty() ? new byte[0] : Der.sequence(entries.toArray(byte[][]::new));
+        byte[] list =
+                Der.sequence(
+                        TestDer.integer(BigInteger.ONE),
+                        ALGORITHM,
+                        name,
+                        TestDer.time(now),
+                        TestDer.time(now.plusDays(1)),
+                        all);
+        Path file = directory.resolve("crl.der");
+        Files.write(file, sign(list));
+        return file;
+    }
+
+    private byte[] certificate(byte[] subject, KeyPair keys, byte[]... extensions)
+            throws GeneralSecurityException {
+        ZonedDateTime now = ZonedDateTime.now();
+        return sign(
+                Der.sequence(
+                        Der.tagged(0xa0, TestDer.integer(BigInteger.TWO)),
+                        TestDer.integer(BigInteger.valueOf(serial++)),
+                        ALGORITHM,
+                        name,
+                        Der.sequence(
+                                TestDer.time(now.minusHours(1)), TestDer.time(now.plusDays(2))),
+                        subject,
+                        keys.getPublic().getEncoded(),
+                        extensions.length == 0
+                                ? new byte[0]
+                                : Der.tagged(0xa3, Der.sequence(extensions))));
+    }
+
+    private byte[] sign(byte[] content) throws GeneralSecurityException {
+        Signature signature = Signature.getInstance("SHA256withECDSA");
+        signature.initSign(caKeyPair.getPrivate());
+        signature.update(content);
+        return Der.sequence(content, ALGORITHM, Der.bitString(signature.sign()));
+    }
+
+    private static byte[] name(String commonName) {
+        return Der.sequence(
+                TestDer.set(Der.sequence(TestDer.oid("2.5.4.3"), TestDer.utf8(commonName))));
+    }
+
+    private static KeyPair generateKeyPair() throws GeneralSecurityException {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+        generator.initialize(new ECGenParameterSpec("secp256r1"));
+        return generator.generateKeyPair();
+    }
+}

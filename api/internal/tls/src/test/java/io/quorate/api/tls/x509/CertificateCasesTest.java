@@ -1,0 +1,209 @@
+package io.quorate.api.tls.x509;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.quorate.api.tls.ClientSslContexts;
+import io.quorate.api.tls.TlsConfig;
+import io.quorate.api.tls.TlsContexts;
+import io.quorate.api.tls.TlsPolicy;
+import io.quorate.api.tls.x509.CertificateCases.Case;
+import io.quorate.api.tls.x509.TestCertificateBuilder.IssuedCertificate;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+
+/**
+ * Certificates are judged as by Go, which all of etcd's tools are written in: each of a table, in a
+ * handshake of ours and in one of Go's.
+ */
+@Timeout(300)
+final class CertificateCasesTest {
+    private static final List<Case> CASES = CertificateCases.all();
+
+    @TempDir static Path directory;
+
+    @BeforeAll
+    static void writeCaseFiles() throws IOException {
+        List<String> lines = new ArrayList<>();
+        for (Case testCase : CASES) {
+            Path path = Files.createDirectory(caseDirectory(testCase));
+            Files.writeString(path.resolve("cert.pem"), pem(testCase.presented()));
+            Files.writeString(path.resolve("key.pem"), testCase.presented().getFirst().keyPem());
+            Files.writeString(path.resolve("ca.pem"), pem(testCase.trusted()));
+            lines.add(
+                    path.getFileName() + " " + (testCase.host().isEmpty() ? "-" : testCase.host()));
+        }
+        Files.write(directory.resolve("cases.txt"), lines);
+    }
+
+    private static Path caseDirectory(Case testCase) {
+        return directory.resolve(String.valueOf(CASES.indexOf(testCase)));
+    }
+
+    private static String pem(List<IssuedCertificate> certificates) {
+        return certificates.stream()
+                .map(IssuedCertificate::certificatePem)
+                .collect(Collectors.joining());
+    }
+
+    static List<Case> cases() {
+        return CASES;
+    }
+
+    @ParameterizedTest
+    @MethodSource("cases")
+    @Tag("TL-02")
+    @Tag("TL-04")
+    void verdictMatchesGo(Case testCase) throws Exception {
+        String result = testCase.host().isEmpty() ? verifyClient(testCase) : verifyServer(testCase);
+        assertTrue(
+                testCase.expectedError().isEmpty()
+                        ? result.isEmpty()
+                        : result.contains(testCase.expectedError()),
+                result);
+    }
+
+    /** The expectations of the table itself. */
+    @Test
+    void expectedVerdictsMatchRealGo() throws Exception {
+        Optional<Path> go =
+                Stream.concat(
+                                Stream.of(System.getenv("PATH").split(":")),
+                                Stream.of("/usr/local/go/bin"))
+                        .map(path -> Path.of(path, "go"))
+                        .filter(Files::isExecutable)
+                        .findFirst();
+        assumeTrue(go.isPresent(), "there is no Go here to ask");
+        ProcessBuilder run =
+                new ProcessBuilder(
+                        go.get().toString(),
+                        "run",
+                        Path.of("src/test/go/judge.go").toAbsolutePath().toString(),
+                        directory.toString());
+        run.environment().put("GOTOOLCHAIN", "local");
+        Process process = run.redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, process.waitFor(), output);
+        List<String> mismatches = new ArrayList<>();
+        List<String> verdicts = output.lines().toList();
+        assertEquals(CASES.size(), verdicts.size(), output);
+        for (int i = 0; i < verdicts.size(); i++) {
+            String result = verdicts.get(i).substring(verdicts.get(i).indexOf('\t') + 1);
+            String expected = CASES.get(i).expectedError();
+            boolean matches = expected.isEmpty() ? result.equals("ok") : result.contains(expected);
+            if (!matches) mismatches.add(CASES.get(i) + ": " + result);
+        }
+        assertEquals(List.of(), mismatches);
+    }
+
+    private static TlsConfig files(Case testCase, Optional<Path> trusted) {
+        return new TlsConfig(
+                Optional.of(caseDirectory(testCase).resolve("cert.pem")),
+                Optional.of(caseDirectory(testCase).resolve("key.pem")),
+                Optional.empty(),
+                Optional.empty(),
+                trusted,
+                trusted.isPresent(),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                true,
+                false);
+    }
+
+    /** What a client says to the server that shows these certificates. */
+    private static String verifyServer(Case testCase) throws Exception {
+        TlsContexts server = new TlsContexts(files(testCase, Optional.empty()), TlsPolicy.DEFAULT);
+        Optional<Path> trusted = Optional.of(caseDirectory(testCase).resolve("ca.pem"));
+        SSLContext client =
+                ClientSslContexts.create(trusted, Optional.empty(), Optional.empty(), false);
+        try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            CompletableFuture<String> serverResult =
+                    CompletableFuture.supplyAsync(() -> accept(listener, server));
+            String result = connect(listener.getLocalPort(), client, testCase.host());
+            serverResult.join();
+            return result;
+        }
+    }
+
+    /** What a server says to the client that shows these certificates. */
+    private static String verifyClient(Case testCase) throws Exception {
+        // Any identity will do for the server.
+        TlsConfig files =
+                files(CASES.getFirst(), Optional.of(caseDirectory(testCase).resolve("ca.pem")));
+        TlsContexts server = new TlsContexts(files, TlsPolicy.DEFAULT);
+        SSLContext client =
+                ClientSslContexts.create(
+                        Optional.empty(),
+                        Optional.of(caseDirectory(testCase).resolve("cert.pem")),
+                        Optional.of(caseDirectory(testCase).resolve("key.pem")),
+                        true);
+        try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            CompletableFuture<String> serverResult =
+                    CompletableFuture.supplyAsync(() -> accept(listener, server));
+            connect(listener.getLocalPort(), client, "localhost");
+            return serverResult.join();
+        }
+    }
+
+    private static String connect(int port, SSLContext context, String host) {
+        try (Socket plain = new Socket(InetAddress.getLoopbackAddress(), port);
+                SSLSocket tlsSocket =
+                        (SSLSocket)
+                                context.getSocketFactory().createSocket(plain, host, port, true)) {
+            SSLParameters parameters = tlsSocket.getSSLParameters();
+            parameters.setEndpointIdentificationAlgorithm("HTTPS");
+            tlsSocket.setSSLParameters(parameters);
+            tlsSocket.startHandshake();
+            tlsSocket.getInputStream().read();
+            return "";
+        } catch (IOException e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+
+    private static String accept(ServerSocket listener, TlsContexts tls) {
+        try (Socket plain = listener.accept();
+                SSLSocket tlsSocket =
+                        (SSLSocket)
+                                tls.server()
+                                        .getSocketFactory()
+                                        .createSocket(
+                                                plain,
+                                                new ByteArrayInputStream(new byte[0]),
+                                                true)) {
+            tlsSocket.setSSLParameters(tls.serverParameters());
+            tlsSocket.startHandshake();
+            tlsSocket.getOutputStream().write(1);
+            return "";
+        } catch (IOException e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+}

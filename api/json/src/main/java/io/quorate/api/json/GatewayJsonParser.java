@@ -1,0 +1,448 @@
+package io.quorate.api.json;
+
+import com.google.protobuf.UnsafeByteOperations;
+
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Reads one value of the gateway's JSON into the wire form of a message, by protojson's rules and
+ * in its words. The value is known to be well-formed: {@link JsonValueScanner} has seen it.
+ */
+final class GatewayJsonParser {
+    /** What protobuf's own parser takes. */
+    private static final int MAX_DEPTH = 100;
+
+    /** Digits of the widest integer, and some for an exponent form. */
+    private static final int MAX_NUMBER_CHARS = 64;
+
+    private static final Pattern NUMBER =
+            Pattern.compile("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][+-]?[0-9]{1,3})?");
+
+    private final byte[] input;
+    private final int from;
+    private final int to;
+    private final ByteOutput output;
+    private int position;
+
+    /**
+     * @param from where the value begins, which is not white space
+     */
+    GatewayJsonParser(byte[] input, int from, int to) {
+        this.input = input;
+        this.from = from;
+        this.to = to;
+        this.position = from;
+        this.output = new ByteOutput(to - from);
+    }
+
+    byte[] parse(MessageSchema schema) throws JsonException {
+        parseMessage(schema, 1);
+        return output.toByteArray();
+    }
+
+    private void parseMessage(MessageSchema schema, int depth) throws JsonException {
+        if (depth > MAX_DEPTH) {
+            throw new JsonException("proto: exceeded max recursion depth");
+        }
+        if (input[position] != '{') {
+            throw unexpectedToken();
+        }
+        long seenFields = 0;
+        long seenOneofs = 0;
+        position++;
+        skipWhitespace();
+        while (input[position] != '}') {
+            int nameStart = position;
+            MessageSchema.Field field = parseFieldName(schema);
+            skipWhitespace();
+            position++; // the colon
+            skipWhitespace();
+            if (field == null) {
+                skipValue();
+            } else if ((seenFields & field.bit) != 0) {
+                throw error(nameStart, "duplicate field " + token(nameStart));
+            } else if (input[position] == 'n') {
+                skipValue(); // null stands for a field that is not there
+            } else if (field.repeated) {
+                parseRepeated(field, depth);
+            } else if ((seenOneofs & field.oneofBit) != 0) {
+                throw oneofAlreadySet(field, nameStart);
+            } else {
+                seenOneofs |= field.oneofBit;
+                parseValue(field, depth);
+            }
+            seenFields |= field == null ? 0 : field.bit;
+            skipSeparator();
+        }
+        position++;
+    }
+
+    /** The field that the string at the position names; null for none. */
+    private MessageSchema.Field parseFieldName(MessageSchema schema) throws JsonException {
+        int end = position + 1;
+        while (input[end] != '"' && input[end] != '\\' && input[end] > 0) {
+            end++;
+        }
+        if (input[end] == '"') {
+            MessageSchema.Field field = schema.field(input, position + 1, end);
+            position = end + 1;
+            return field;
+        }
+        byte[] name = parseString();
+        return schema.field(name, 0, name.length);
+    }
+
+    private void parseRepeated(MessageSchema.Field field, int depth) throws JsonException {
+        if (input[position] != '[') {
+            throw unexpectedToken();
+        }
+        position++;
+        skipWhitespace();
+        while (input[position] != ']') {
+            parseValue(field, depth);
+            skipSeparator();
+        }
+        position++;
+    }
+
+    /** Writes also a default: in a one-of it tells which was chosen. */
+    private void parseValue(MessageSchema.Field field, int depth) throws JsonException {
+        switch (field.kind) {
+            case MESSAGE -> {
+                output.putVarint(field.tag);
+                int start = output.length();
+                parseMessage(field.message(), depth + 1);
+                output.insertLength(start);
+            }
+            case STRING -> {
+                if (input[position] != '"') {
+                    throw invalidValue(field);
+                }
+                byte[] string = parseString();
+                writeLengthDelimited(field, string, string.length);
+            }
+            case BYTES -> parseBytes(field);
+            case ENUM -> parseEnum(field);
+            case BOOL -> {
+                byte first = input[position];
+                if (first != 't' && first != 'f') {
+                    throw invalidValue(field);
+                }
+                skipValue();
+                writeVarint(field, first == 't' ? 1 : 0);
+            }
+            case INT32, UINT32, INT64, UINT64 -> writeVarint(field, parseInteger(field));
+        }
+    }
+
+    /** The name of a value that is not known counts as an unknown field. */
+    private void parseEnum(MessageSchema.Field field) throws JsonException {
+        if (input[position] == '"') {
+            String name = new String(parseString(), StandardCharsets.UTF_8);
+            field.enumNumber(name).ifPresent(number -> writeVarint(field, number));
+        } else {
+            writeVarint(field, parseInteger(field));
+        }
+    }
+
+    private void writeVarint(MessageSchema.Field field, long value) {
+        output.putVarint(field.tag);
+        output.putVarint(value);
+    }
+
+    private void writeLengthDelimited(MessageSchema.Field field, byte[] bytes, int length) {
+        output.putVarint(field.tag);
+        output.putVarint(length);
+        output.put(bytes, 0, length);
+    }
+
+    // ---- base64
+
+    /** Of either kind, with or without padding. */
+    private void parseBytes(MessageSchema.Field field) throws JsonException {
+        int start = position;
+        if (input[start] != '"') {
+            throw invalidValue(field);
+        }
+        boolean urlSafe = false;
+        int end = start + 1;
+        for (; input[end] != '"'; end++) {
+            if (input[end] <= 0 || input[end] == '\\') {
+                parseEscapedBytes(field);
+                return;
+            }
+            urlSafe |= input[end] == '-' || input[end] == '_';
+        }
+        parseBytes(field, ByteBuffer.wrap(input, start + 1, end - start - 1), urlSafe);
+        position = end + 1;
+    }
+
+    /** Tools wrap long base64, and Go passes over the line ends. */
+    private void parseEscapedBytes(MessageSchema.Field field) throws JsonException {
+        int start = position;
+        String encoded =
+                new String(parseString(), StandardCharsets.ISO_8859_1).replaceAll("[\r\n]", "");
+        int end = position;
+        position = start;
+        parseBytes(
+                field,
+                ByteBuffer.wrap(encoded.getBytes(StandardCharsets.ISO_8859_1)),
+                encoded.indexOf('-') >= 0 || encoded.indexOf('_') >= 0);
+        position = end;
+    }
+
+    private void parseBytes(MessageSchema.Field field, ByteBuffer encoded, boolean urlSafe)
+            throws JsonException {
+        ByteBuffer bytes;
+        try {
+            bytes = (urlSafe ? Base64.getUrlDecoder() : Base64.getDecoder()).decode(encoded);
+        } catch (IllegalArgumentException e) {
+            throw invalidValue(field);
+        }
+        writeLengthDelimited(field, bytes.array(), bytes.limit());
+    }
+
+    // ---- numbers
+
+    /** A number without a fraction, or a string that holds one. */
+    private long parseInteger(MessageSchema.Field field) throws JsonException {
+        int start = position;
+        int end = tokenEnd(start);
+        boolean quoted = input[start] == '"';
+        int first = quoted ? start + 1 : start;
+        int last = quoted ? end - 1 : end;
+        long value = parseDigits(first, last);
+        if (value < 0 || value > Integer.MAX_VALUE && !field.kind.is64Bit()) {
+            value =
+                    parseNumber(first, last)
+                            .filter(field.kind::inRange)
+                            .orElseThrow(() -> invalidValue(field))
+                            .longValue();
+        }
+        position = end;
+        return value;
+    }
+
+    /** The value of up to 18 digits; negative for anything else. */
+    private long parseDigits(int first, int last) {
+        if (first == last || last - first > 18 || input[first] == '0' && last - first > 1) {
+            return -1;
+        }
+        long value = 0;
+        for (int i = first; i < last; i++) {
+            int digit = input[i] - '0';
+            if (digit < 0 || digit > 9) {
+                return -1;
+            }
+            value = 10 * value + digit;
+        }
+        return value;
+    }
+
+    private Optional<BigInteger> parseNumber(int first, int last) {
+        if (last - first > MAX_NUMBER_CHARS) {
+            return Optional.empty();
+        }
+        String number = new String(input, first, last - first, StandardCharsets.ISO_8859_1);
+        if (!NUMBER.matcher(number).matches()) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(new BigDecimal(number).toBigIntegerExact());
+        } catch (ArithmeticException e) {
+            return Optional.empty();
+        }
+    }
+
+    // ---- strings
+
+    /** Decodes the string at the position, and goes behind it. */
+    private byte[] parseString() throws JsonException {
+        int start = position;
+        boolean plainAscii = true;
+        int end = start + 1;
+        for (; input[end] != '"'; end++) {
+            plainAscii &= input[end] > 0;
+            if (input[end] == '\\') {
+                plainAscii = false;
+                end++;
+            }
+        }
+        byte[] raw = Arrays.copyOfRange(input, start + 1, end);
+        if (!plainAscii) {
+            if (!UnsafeByteOperations.unsafeWrap(raw).isValidUtf8()) {
+                throw syntaxError(start, "invalid UTF-8 in string");
+            }
+            raw = unescape(raw, start);
+        }
+        position = end + 1;
+        return raw;
+    }
+
+    private byte[] unescape(byte[] raw, int start) throws JsonException {
+        ByteOutput out = new ByteOutput(raw.length);
+        for (int i = 0; i < raw.length; i++) {
+            if (raw[i] != '\\') {
+                out.put(raw[i]);
+                continue;
+            }
+            byte c = raw[++i];
+            switch (c) {
+                case 'n' -> out.put('\n');
+                case 'r' -> out.put('\r');
+                case 't' -> out.put('\t');
+                case 'b' -> out.put('\b');
+                case 'f' -> out.put('\f');
+                case 'u' -> {
+                    char unit = hex(raw, i + 1);
+                    i += 4;
+                    if (!Character.isSurrogate(unit)) {
+                        out.put(String.valueOf(unit).getBytes(StandardCharsets.UTF_8));
+                        continue;
+                    }
+                    boolean escapeFollows =
+                            i + 6 < raw.length && raw[i + 1] == '\\' && raw[i + 2] == 'u';
+                    char lowSurrogate = escapeFollows ? hex(raw, i + 3) : 0;
+                    if (!Character.isSurrogatePair(unit, lowSurrogate)) {
+                        throw syntaxError(start, "invalid escape code in string");
+                    }
+                    i += 6;
+                    String pair = String.valueOf(new char[] {unit, lowSurrogate});
+                    out.put(pair.getBytes(StandardCharsets.UTF_8));
+                }
+                default -> out.put(c);
+            }
+        }
+        return out.toByteArray();
+    }
+
+    private static char hex(byte[] raw, int offset) {
+        int value = 0;
+        for (int i = offset; i < offset + 4; i++) {
+            value = value << 4 | Character.digit(raw[i], 16);
+        }
+        return (char) value;
+    }
+
+    // ---- white space, and values that nobody asked for
+
+    private void skipWhitespace() {
+        while (input[position] == ' '
+                || input[position] == '\n'
+                || input[position] == '\r'
+                || input[position] == '\t') {
+            position++;
+        }
+    }
+
+    /** Goes to what follows a value: another one, or the bracket that closes. */
+    private void skipSeparator() {
+        skipWhitespace();
+        if (input[position] == ',') {
+            position++;
+            skipWhitespace();
+        }
+    }
+
+    /** Passes over a value; also here protojson looks at the strings. */
+    private void skipValue() throws JsonException {
+        int depth = 0;
+        do {
+            switch (input[position]) {
+                case '"' -> parseString();
+                case '{', '[' -> {
+                    depth++;
+                    position++;
+                }
+                case '}', ']' -> {
+                    depth--;
+                    position++;
+                }
+                case ',', ':', ' ', '\n', '\r', '\t' -> position++;
+                default -> position = tokenEnd(position);
+            }
+        } while (depth > 0);
+    }
+
+    // ---- errors
+
+    /** Where the string, number or word ends that begins there. */
+    private int tokenEnd(int start) {
+        int end = start;
+        if (input[end] == '"') {
+            for (end++; input[end] != '"'; end++) {
+                if (input[end] == '\\') {
+                    end++;
+                }
+            }
+            return end + 1;
+        }
+        while (end < to && ",:]} \n\r\t".indexOf(input[end]) < 0) {
+            end++;
+        }
+        return end;
+    }
+
+    /** As protojson names it: a bracket stands for all that it encloses. */
+    private String token(int start) {
+        boolean bracket = input[start] == '{' || input[start] == '[';
+        int end = bracket ? start + 1 : tokenEnd(start);
+        return new String(input, start, end - start, StandardCharsets.UTF_8);
+    }
+
+    private JsonException unexpectedToken() {
+        return syntaxError(position, "unexpected token " + token(position));
+    }
+
+    /** The value at the position cannot be the field's. */
+    private JsonException invalidValue(MessageSchema.Field field) {
+        return error(
+                position,
+                "invalid value for "
+                        + field.kind.name().toLowerCase(Locale.ROOT)
+                        + " field "
+                        + field.camelCaseName
+                        + ": "
+                        + token(position));
+    }
+
+    private JsonException oneofAlreadySet(MessageSchema.Field field, int nameStart) {
+        return error(
+                nameStart,
+                "error parsing "
+                        + token(nameStart)
+                        + ", oneof "
+                        + field.oneofName
+                        + " is already set");
+    }
+
+    private JsonException syntaxError(int offset, String detail) {
+        return new JsonException("proto: syntax error " + formatPosition(offset) + ": " + detail);
+    }
+
+    private JsonException error(int offset, String detail) {
+        return new JsonException("proto: " + formatPosition(offset) + ": " + detail);
+    }
+
+    private String formatPosition(int offset) {
+        int line = 1;
+        int column = 1;
+        for (int i = from; i < offset; i++) {
+            if (input[i] == '\n') {
+                line++;
+                column = 1;
+            } else if ((input[i] & 0xc0) != 0x80) {
+                column++;
+            }
+        }
+        return "(line " + line + ":" + column + ")";
+    }
+}

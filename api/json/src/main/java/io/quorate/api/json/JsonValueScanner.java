@@ -1,0 +1,401 @@
+package io.quorate.api.json;
+
+import java.util.Arrays;
+
+/**
+ * The JSON values of a request body, which may stand one after another, as a stream's requests do
+ * (GW-16). The body comes in pieces of any size; each byte is looked at once. What is no JSON is
+ * refused in the words of Go's {@code encoding/json}. Not thread-safe.
+ *
+ * <pre>
+ *   VALUE -> { -> NAME -> COLON -> VALUE -> AFTER -> , -> NAME ...
+ *         -> [ -> VALUE -> AFTER -> , -> VALUE ...
+ *   AFTER -> } or ] -> AFTER, or the end of the value when nothing is open
+ * </pre>
+ */
+public final class JsonValueScanner {
+    /** Deeper nesting is refused, as by Go. */
+    private static final int MAX_DEPTH = 10_000;
+
+    private static final int INITIAL_STACK_CAPACITY = 16;
+
+    /** What may come next. */
+    private enum State {
+        VALUE,
+        FIRST_ELEMENT,
+        FIRST_NAME,
+        NAME,
+        COLON,
+        AFTER_VALUE,
+        STRING,
+        ESCAPE,
+        HEX,
+        NUMBER,
+        LITERAL
+    }
+
+    /** What of a number stands before the position. */
+    private enum NumberState {
+        MINUS(false),
+        ZERO(true),
+        INTEGER(true),
+        POINT(false),
+        FRACTION(true),
+        E(false),
+        E_SIGN(false),
+        EXPONENT(true),
+        /** All of it: what comes next belongs to something else. */
+        DONE(true);
+
+        /** Whether the number may end here. */
+        final boolean complete;
+
+        NumberState(boolean complete) {
+            this.complete = complete;
+        }
+    }
+
+    private byte[] buffer;
+
+    /** Where the bytes end that have come so far. */
+    private int limit;
+
+    private boolean ended;
+
+    private int start;
+    private int position;
+    private State state = State.VALUE;
+
+    /** What is open around the position: {@code '{'} or {@code '['}, the innermost last. */
+    private byte[] openBrackets = new byte[INITIAL_STACK_CAPACITY];
+
+    private int depth;
+
+    /** Whether the string at the position is the name of a field. */
+    private boolean inName;
+
+    private NumberState numberState = NumberState.DONE;
+    private String literal = "";
+    private int literalIndex;
+    private int hexDigits;
+
+    /** A body of which nothing has come yet. */
+    public JsonValueScanner() {
+        this.buffer = new byte[0];
+    }
+
+    /**
+     * A body that is there.
+     *
+     * @param buffer not copied, and not to be changed before the last value has been taken
+     */
+    public JsonValueScanner(byte[] buffer, int length) {
+        this.buffer = buffer;
+        this.limit = length;
+        this.ended = true;
+    }
+
+    /** Takes the next bytes of the body; {@link #buffer} may be another array afterwards. */
+    public void add(byte[] bytes, int offset, int length) {
+        if (limit + length > buffer.length) {
+            // What was taken already makes room for what comes.
+            int retained = limit - start;
+            byte[] target =
+                    retained + length > buffer.length
+                            ? new byte[Math.max(2 * buffer.length, retained + length)]
+                            : buffer;
+            System.arraycopy(buffer, start, target, 0, retained);
+            buffer = target;
+            position -= start;
+            limit = retained;
+            start = 0;
+        }
+        System.arraycopy(bytes, offset, buffer, limit, length);
+        limit += length;
+    }
+
+    /** No more bytes will come. */
+    public void endOfInput() {
+        ended = true;
+    }
+
+    /** Bytes that belong to values not taken yet. */
+    public int bufferedBytes() {
+        return limit - start;
+    }
+
+    /** Holds the value that {@link #next} has found. */
+    public byte[] buffer() {
+        return buffer;
+    }
+
+    /** Where the value begins in {@link #buffer}. */
+    public int valueStart() {
+        return start;
+    }
+
+    /** Where it ends. */
+    public int valueEnd() {
+        return position;
+    }
+
+    /**
+     * Goes on to the next value.
+     *
+     * @return false when more bytes are needed for it, or when none follows after the {@link
+     *     #limit}
+     * @throws JsonException for what is no JSON, and for an end in the middle of a value; the
+     *     position is then of no use any more
+     */
+    public boolean next() throws JsonException {
+        if (state == State.VALUE && depth == 0) {
+            start = position;
+        }
+        while (position < limit) {
+            if (step(buffer[position])) {
+                return true;
+            }
+        }
+        if (!ended || state == State.VALUE && depth == 0) {
+            return false;
+        }
+        if (depth == 0 && state == State.NUMBER && numberState.complete) {
+            state = State.VALUE;
+            return true;
+        }
+        throw new JsonException("unexpected EOF");
+    }
+
+    /** Looks at one byte, or at many of a string; true when a value has ended before it. */
+    private boolean step(byte c) throws JsonException {
+        switch (state) {
+            case VALUE, FIRST_ELEMENT -> scanValue(c);
+            case FIRST_NAME, NAME -> scanName(c);
+            case COLON -> {
+                if (!isSpace(c)) {
+                    expect(c == ':', c, "after object key");
+                    state = State.VALUE;
+                }
+                position++;
+            }
+            case AFTER_VALUE -> scanAfterValue(c);
+            case STRING -> scanString();
+            case ESCAPE -> {
+                expect("\"\\/bfnrtu".indexOf(c) >= 0, c, "in string escape code");
+                state = c == 'u' ? State.HEX : State.STRING;
+                hexDigits = 0;
+                position++;
+            }
+            case HEX -> {
+                expect(Character.digit(c, 16) >= 0, c, "in \\u hexadecimal character escape");
+                if (++hexDigits == 4) {
+                    state = State.STRING;
+                }
+                position++;
+            }
+            case NUMBER -> number(c);
+            case LITERAL -> literal(c);
+        }
+        if (state == State.AFTER_VALUE && depth == 0) {
+            state = State.VALUE;
+            return true;
+        }
+        return false;
+    }
+
+    private static boolean isSpace(byte c) {
+        return c == ' ' || c == '\n' || c == '\r' || c == '\t';
+    }
+
+    private void scanValue(byte c) throws JsonException {
+        if (isSpace(c)) {
+            position++;
+            if (depth == 0) {
+                start = position;
+            }
+            return;
+        }
+        if (c == ']' && state == State.FIRST_ELEMENT) {
+            pop();
+            return;
+        }
+        state =
+                switch (c) {
+                    case '{' -> push(c, State.FIRST_NAME);
+                    case '[' -> push(c, State.FIRST_ELEMENT);
+                    case '"' -> {
+                        inName = false;
+                        yield State.STRING;
+                    }
+                    case '-' -> number(NumberState.MINUS);
+                    case '0' -> number(NumberState.ZERO);
+                    case '1', '2', '3', '4', '5', '6', '7', '8', '9' -> number(NumberState.INTEGER);
+                    case 't' -> literal("true");
+                    case 'f' -> literal("false");
+                    case 'n' -> literal("null");
+                    default -> throw invalidCharacter(c, "looking for beginning of value");
+                };
+        position++;
+    }
+
+    private State literal(String word) {
+        literal = word;
+        literalIndex = 1;
+        return State.LITERAL;
+    }
+
+    private void literal(byte c) throws JsonException {
+        char expected = literal.charAt(literalIndex);
+        if (c != expected) {
+            throw invalidCharacter(c, "in literal " + literal + " (expecting '" + expected + "')");
+        }
+        position++;
+        if (++literalIndex == literal.length()) {
+            state = State.AFTER_VALUE;
+        }
+    }
+
+    private State number(NumberState first) {
+        numberState = first;
+        return State.NUMBER;
+    }
+
+    private State push(byte bracket, State nextState) throws JsonException {
+        if (depth == MAX_DEPTH) {
+            throw new JsonException("exceeded max depth");
+        }
+        if (depth == openBrackets.length) {
+            openBrackets = Arrays.copyOf(openBrackets, 2 * depth);
+        }
+        openBrackets[depth++] = bracket;
+        return nextState;
+    }
+
+    private void pop() {
+        depth--;
+        position++;
+        state = State.AFTER_VALUE;
+    }
+
+    private void scanName(byte c) throws JsonException {
+        if (c == '}' && state == State.FIRST_NAME) {
+            pop();
+            return;
+        }
+        if (!isSpace(c)) {
+            expect(c == '"', c, "looking for beginning of object key string");
+            inName = true;
+            state = State.STRING;
+        }
+        position++;
+    }
+
+    private void scanAfterValue(byte c) throws JsonException {
+        if (isSpace(c)) {
+            position++;
+            return;
+        }
+        boolean object = openBrackets[depth - 1] == '{';
+        if (c == (object ? '}' : ']')) {
+            pop();
+            return;
+        }
+        expect(c == ',', c, object ? "after object key:value pair" : "after array element");
+        state = object ? State.NAME : State.VALUE;
+        position++;
+    }
+
+    private void scanString() throws JsonException {
+        while (position < limit) {
+            byte c = buffer[position];
+            if (c == '"') {
+                position++;
+                state = inName ? State.COLON : State.AFTER_VALUE;
+                return;
+            }
+            if (c == '\\') {
+                position++;
+                state = State.ESCAPE;
+                return;
+            }
+            // Negative is a part of a character of several bytes.
+            expect(c < 0 || c >= ' ', c, "in string literal");
+            position++;
+        }
+    }
+
+    /** A number ends before the first byte that cannot belong to it. */
+    private void number(byte c) throws JsonException {
+        boolean digit = c >= '0' && c <= '9';
+        numberState =
+                switch (numberState) {
+                    case MINUS -> {
+                        expect(digit, c, "in numeric literal");
+                        yield c == '0' ? NumberState.ZERO : NumberState.INTEGER;
+                    }
+                    case ZERO -> fraction(c);
+                    case INTEGER -> digit ? NumberState.INTEGER : fraction(c);
+                    case POINT -> {
+                        expect(digit, c, "after decimal point in numeric literal");
+                        yield NumberState.FRACTION;
+                    }
+                    case FRACTION -> digit ? NumberState.FRACTION : exponent(c);
+                    case E -> {
+                        boolean sign = c == '+' || c == '-';
+                        expect(digit || sign, c, "in exponent of numeric literal");
+                        yield sign ? NumberState.E_SIGN : NumberState.EXPONENT;
+                    }
+                    case E_SIGN -> {
+                        expect(digit, c, "in exponent of numeric literal");
+                        yield NumberState.EXPONENT;
+                    }
+                    case EXPONENT -> digit ? NumberState.EXPONENT : NumberState.DONE;
+                    case DONE -> throw new AssertionError("a number that has ended goes on");
+                };
+        if (numberState == NumberState.DONE) {
+            state = State.AFTER_VALUE;
+        } else {
+            position++;
+        }
+    }
+
+    private static NumberState fraction(byte c) {
+        return c == '.' ? NumberState.POINT : exponent(c);
+    }
+
+    private static NumberState exponent(byte c) {
+        return c == 'e' || c == 'E' ? NumberState.E : NumberState.DONE;
+    }
+
+    private static void expect(boolean condition, byte c, String context) throws JsonException {
+        if (!condition) {
+            throw invalidCharacter(c, context);
+        }
+    }
+
+    private static JsonException invalidCharacter(byte c, String context) {
+        return new JsonException("invalid character " + quoteCharacter(c & 255) + " " + context);
+    }
+
+    /** A byte as Go quotes the character of that number. */
+    private static String quoteCharacter(int c) {
+        return switch (c) {
+            case '\'' -> "'\\''";
+            case '\\' -> "'\\\\'";
+            case '\n' -> "'\\n'";
+            case '\t' -> "'\\t'";
+            case '\r' -> "'\\r'";
+            case '\b' -> "'\\b'";
+            case '\f' -> "'\\f'";
+            case 7 -> "'\\a'";
+            case 11 -> "'\\v'";
+            default -> {
+                if (c < ' ' || c == 0x7f) {
+                    yield "'\\x%02x'".formatted(c);
+                }
+                boolean invisible = c > 0x7f && c <= 0xa0 || c == 0xad;
+                yield invisible ? "'\\u%04x'".formatted(c) : "'" + (char) c + "'";
+            }
+        };
+    }
+}

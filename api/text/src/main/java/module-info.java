@@ -1,6 +1,0 @@
-/** Texts that all parts of the project read and write alike: JSON, Go's forms, log fields. */
-module io.quorate.api.text {
-    requires tools.jackson.core;
-
-    exports io.quorate.api.text;
-}

@@ -1,0 +1,88 @@
+package io.quorate.backend.file.lsm;
+
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.WriteBatch;
+
+/** One batch on its way into the mem-table, with the count of live bytes. */
+final class BatchApplier {
+    private final Version base;
+    private final MemTable.Editor memtable;
+    private final long[] liveBytes;
+
+    /**
+     * @param base what the batch is applied to; the caller holds its set meanwhile
+     */
+    BatchApplier(Version base) {
+        this.base = base;
+        memtable = new MemTable.Editor(base.memtable(), base.slab());
+        liveBytes = base.liveBytes().clone();
+    }
+
+    void apply(WriteBatch batch) {
+        for (WriteBatch.Op op : batch.ops()) {
+            switch (op) {
+                case WriteBatch.Put(var keyspace, var key, var value) -> put(keyspace, key, value);
+                case WriteBatch.Delete(var keyspace, var key) -> delete(keyspace, key);
+                case WriteBatch.Clear(var keyspace) -> {
+                    memtable.clear(keyspace);
+                    liveBytes[keyspace.id()] = 0;
+                }
+            }
+        }
+    }
+
+    MemTable memTable() {
+        return memtable.build();
+    }
+
+    /** By keyspace id, see {@link Version#liveBytes()}. */
+    long[] liveBytes() {
+        return liveBytes;
+    }
+
+    private void put(Keyspace keyspace, byte[] key, byte[] value) {
+        // A given array of length 0 must not be taken for the tombstone.
+        byte[] stored = value == MemTable.TOMBSTONE ? new byte[0] : value;
+        int oldLength = valueLength(keyspace, key);
+        int id = keyspace.id();
+        liveBytes[id] += oldLength < 0 ? entryBytes(key, stored.length) : stored.length - oldLength;
+        memtable.put(keyspace, key, stored);
+    }
+
+    private void delete(Keyspace keyspace, byte[] key) {
+        MemTableValue existing = memtable.get(keyspace, key);
+        if (existing == MemTableValue.TOMBSTONE) return;
+        int baseLength =
+                memtable.isCleared(keyspace) ? -1 : valueLengthInOlderLayers(keyspace, key);
+        int oldLength = existing == null ? baseLength : existing.length();
+        if (oldLength < 0) return;
+        liveBytes[keyspace.id()] -= entryBytes(key, oldLength);
+        if (baseLength >= 0) memtable.delete(keyspace, key);
+        else memtable.removeWithoutTombstone(keyspace, key);
+    }
+
+    private static long entryBytes(byte[] key, int valueLength) {
+        return (long) key.length + valueLength + DataBlock.ENTRY_OVERHEAD_BYTES;
+    }
+
+    /** Length of the present value, -1 when there is none. */
+    private int valueLength(Keyspace keyspace, byte[] key) {
+        MemTableValue existing = memtable.get(keyspace, key);
+        if (existing != null) return length(existing);
+        return memtable.isCleared(keyspace) ? -1 : valueLengthInOlderLayers(keyspace, key);
+    }
+
+    private int valueLengthInOlderLayers(Keyspace keyspace, byte[] key) {
+        for (Version.FrozenMemTable immutable : base.frozen()) {
+            MemTableValue existing = immutable.memtable().tree(keyspace.id()).get(key);
+            if (existing != null) return length(existing);
+            if (immutable.memtable().isCleared(keyspace.id())) return -1;
+        }
+        SsTable.Entry hit = base.findInTables(keyspace.id(), key);
+        return hit == null ? -1 : hit.valueLength();
+    }
+
+    private static int length(MemTableValue value) {
+        return value == MemTableValue.TOMBSTONE ? -1 : value.length();
+    }
+}

@@ -1,0 +1,240 @@
+package io.quorate.backend.file.lsm;
+
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+
+/**
+ * Sorted entries of one keyspace, the unit of reading and of checksums in a table file, big-endian:
+ *
+ * <pre>
+ * entries   each: key length u32 | value length u32, -1 for a tombstone | key | value
+ * offsets   u32 of each entry
+ * middles   of the entries' long values, each: offset in the file u64 | length u32
+ * counts    of middles u32 | of entries u32
+ * crc       u32, CRC32C of table id, offset of the block in the file, and all of the above
+ * </pre>
+ *
+ * <p>Of a long value a block holds the ends only, so that a search for keys, and for what rows
+ * begin and end with, reads little of the file. Its length is written negative, and in place of the
+ * value stand its first {@link #PREFIX_BYTES}, its last {@link #SUFFIX_BYTES}, and u32 each: which
+ * of the middles has the rest, and from which byte on. A middle is the rests of neighbours one
+ * after another, and a CRC as above.
+ */
+final class DataBlock {
+    /** Bytes of an entry beside its key and value. */
+    static final int ENTRY_OVERHEAD_BYTES = 12;
+
+    static final int TRAILER_BYTES = 12;
+    static final int OVERFLOW_HANDLE_BYTES = 12;
+
+    /**
+     * From this length on a value is long. Below it, so many rows share a block that a second read
+     * would cost a get more than a start would save.
+     */
+    static final int LARGE_VALUE_BYTES = 512;
+
+    /** Enough for the fields of a row before its value, with a key of a hundred bytes. */
+    static final int PREFIX_BYTES = 128;
+
+    static final int SUFFIX_BYTES = 16;
+
+    /** What an entry has in place of a long value. */
+    static final int LARGE_VALUE_STUB_BYTES = PREFIX_BYTES + SUFFIX_BYTES + 8;
+
+    private static final VarHandle INT =
+            MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
+
+    private static final VarHandle LONG =
+            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+
+    private final byte[] bytes;
+    private final int count;
+    private final int overflowCount;
+    private final int overflowHandlesOffset;
+    private final int entryOffsetsOffset;
+
+    /** Reads the middles that a block names. */
+    interface OverflowReader {
+        byte[] read(long offset, int length);
+    }
+
+    /** Wraps bytes that passed {@link #hasValidChecksum} and {@link #isWellFormed}. */
+    DataBlock(byte[] bytes) {
+        this.bytes = bytes;
+        overflowCount = getInt32(bytes, bytes.length - TRAILER_BYTES);
+        count = getInt32(bytes, bytes.length - TRAILER_BYTES + 4);
+        overflowHandlesOffset =
+                bytes.length - TRAILER_BYTES - OVERFLOW_HANDLE_BYTES * overflowCount;
+        entryOffsetsOffset = overflowHandlesOffset - 4 * count;
+    }
+
+    static int getInt32(byte[] bytes, int position) {
+        return (int) INT.get(bytes, position);
+    }
+
+    static void putInt32(byte[] bytes, int position, int value) {
+        INT.set(bytes, position, value);
+    }
+
+    static void putInt64(byte[] bytes, int position, long value) {
+        LONG.set(bytes, position, value);
+    }
+
+    static int crc(byte[] bytes, int length, long tableId, long offset) {
+        CRC32C crc = new CRC32C();
+        byte[] location = new byte[16];
+        for (int i = 0; i < 8; i++) {
+            location[i] = (byte) (tableId >>> 56 - 8 * i);
+            location[8 + i] = (byte) (offset >>> 56 - 8 * i);
+        }
+        crc.update(location, 0, 16);
+        crc.update(bytes, 0, length);
+        return (int) crc.getValue();
+    }
+
+    /** Whether the last four bytes are the checksum of the others at this place. */
+    static boolean hasValidChecksum(byte[] bytes, long tableId, long offset) {
+        int length = bytes.length - 4;
+        return crc(bytes, length, tableId, offset) == getInt32(bytes, length);
+    }
+
+    /** Whether all counts, offsets and lengths stay inside the block and its middles. */
+    static boolean isWellFormed(byte[] bytes) {
+        if (bytes.length < TRAILER_BYTES) return false;
+        DataBlock block = new DataBlock(bytes);
+        long indexBytes = (long) OVERFLOW_HANDLE_BYTES * block.overflowCount + 4L * block.count;
+        if (block.overflowCount < 0
+                || block.count < 1
+                || indexBytes > bytes.length - TRAILER_BYTES) {
+            return false;
+        }
+        for (int entry = 0; entry < block.count; entry++) {
+            if (!block.isEntryInBounds(block.entryOffset(entry))) return false;
+        }
+        return true;
+    }
+
+    private boolean isEntryInBounds(int position) {
+        if (position < 0 || position > entryOffsetsOffset - 8) return false;
+        int keyLength = getInt32(bytes, position);
+        long length = getInt32(bytes, position + 4);
+        long end =
+                position
+                        + 8L
+                        + keyLength
+                        + (length < -1 ? LARGE_VALUE_STUB_BYTES : Math.max(length, 0));
+        if (keyLength < 0 || end > entryOffsetsOffset) return false;
+        if (length >= -1) return true;
+        int overflowIndex = getInt32(bytes, (int) end - 8);
+        int from = getInt32(bytes, (int) end - 4);
+        long overflowLength = -length - PREFIX_BYTES - SUFFIX_BYTES;
+        if (overflowIndex < 0 || overflowIndex >= overflowCount || from < 0 || overflowLength < 0) {
+            return false;
+        }
+        return from + overflowLength
+                <= getInt32(
+                        bytes, overflowHandlesOffset + OVERFLOW_HANDLE_BYTES * overflowIndex + 8);
+    }
+
+    int count() {
+        return count;
+    }
+
+    byte[] key(int entry) {
+        int position = entryOffset(entry);
+        return Arrays.copyOfRange(bytes, position + 8, position + 8 + getInt32(bytes, position));
+    }
+
+    boolean isTombstone(int entry) {
+        return getInt32(bytes, entryOffset(entry) + 4) == -1;
+    }
+
+    /** Bytes of the value, -1 for a tombstone. */
+    int valueLength(int entry) {
+        int length = getInt32(bytes, entryOffset(entry) + 4);
+        return length < -1 ? -length : length;
+    }
+
+    /** The value, or {@link MemTable#TOMBSTONE}. */
+    byte[] value(int entry, OverflowReader overflowReader) {
+        int position = entryOffset(entry);
+        int length = getInt32(bytes, position + 4);
+        if (length == -1) return MemTable.TOMBSTONE;
+        int start = position + 8 + getInt32(bytes, position);
+        return length < 0
+                ? readLargeValue(start, -length, overflowReader)
+                : Arrays.copyOfRange(bytes, start, start + length);
+    }
+
+    private byte[] readLargeValue(int start, int length, OverflowReader overflowReader) {
+        int suffixOffset = start + PREFIX_BYTES;
+        int referenceOffset = suffixOffset + SUFFIX_BYTES;
+        byte[] overflow = readOverflow(getInt32(bytes, referenceOffset), overflowReader);
+        byte[] value = new byte[length];
+        int suffixStart = length - SUFFIX_BYTES;
+        System.arraycopy(bytes, start, value, 0, PREFIX_BYTES);
+        System.arraycopy(
+                overflow,
+                getInt32(bytes, referenceOffset + 4),
+                value,
+                PREFIX_BYTES,
+                suffixStart - PREFIX_BYTES);
+        System.arraycopy(bytes, suffixOffset, value, suffixStart, SUFFIX_BYTES);
+        return value;
+    }
+
+    /**
+     * The ends of a value as {@link io.quorate.spi.storage.Cursor#readPrefixAndSuffix} gives them,
+     * or -1 when the block does not hold that much of it. Not for a tombstone.
+     */
+    int readPrefixAndSuffix(int entry, byte[] prefix, byte[] suffix) {
+        int position = entryOffset(entry);
+        int length = valueLength(entry);
+        boolean large = getInt32(bytes, position + 4) < 0;
+        if (large && (prefix.length > PREFIX_BYTES || suffix.length > SUFFIX_BYTES)) return -1;
+        int start = position + 8 + getInt32(bytes, position);
+        int end = start + (large ? PREFIX_BYTES + SUFFIX_BYTES : length);
+        int suffixLength = Math.min(suffix.length, length);
+        System.arraycopy(bytes, start, prefix, 0, Math.min(prefix.length, length));
+        System.arraycopy(
+                bytes, end - suffixLength, suffix, suffix.length - suffixLength, suffixLength);
+        return length;
+    }
+
+    int overflowCount() {
+        return overflowCount;
+    }
+
+    byte[] readOverflow(int overflowIndex, OverflowReader overflowReader) {
+        int position = overflowHandlesOffset + OVERFLOW_HANDLE_BYTES * overflowIndex;
+        return overflowReader.read((long) LONG.get(bytes, position), getInt32(bytes, position + 8));
+    }
+
+    /** The entry with this key, or -(position of the next larger) - 1. */
+    int search(byte[] key) {
+        int low = 0;
+        int high = count - 1;
+        while (low <= high) {
+            int middle = (low + high) >>> 1;
+            int comparison = compare(middle, key);
+            if (comparison == 0) return middle;
+            if (comparison < 0) low = middle + 1;
+            else high = middle - 1;
+        }
+        return -low - 1;
+    }
+
+    private int compare(int entry, byte[] key) {
+        int position = entryOffset(entry);
+        int length = getInt32(bytes, position);
+        return Arrays.compareUnsigned(
+                bytes, position + 8, position + 8 + length, key, 0, key.length);
+    }
+
+    private int entryOffset(int entry) {
+        return getInt32(bytes, entryOffsetsOffset + 4 * entry);
+    }
+}

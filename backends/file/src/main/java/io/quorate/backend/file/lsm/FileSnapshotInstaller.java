@@ -1,0 +1,160 @@
+package io.quorate.backend.file.lsm;
+
+import io.quorate.spi.storage.IoThread;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StorageException;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.Semaphore;
+
+/**
+ * A new state on its way in: one table, written by a thread of its own behind the feeder, which
+ * waits when it is {@link #MAX_PENDING_CHUNKS} chunks ahead. Leftovers of a crash are removed at
+ * open.
+ */
+final class FileSnapshotInstaller implements SnapshotInstaller {
+    private static final int MAX_PENDING_CHUNKS = 8;
+
+    private final FileStateStore store;
+    private final SsTableFiles files;
+    private final LogPosition position;
+    private final IoThread thread = new IoThread("quorate-state-install");
+    private final Semaphore pending = new Semaphore(MAX_PENDING_CHUNKS);
+    private final long[] liveBytes = new long[Manifest.KEYSPACES];
+    private SsTableFiles.PendingTable pendingTable;
+    private SsTableWriter writer;
+    private SsTable table; // the draft, once it is finished
+    private volatile StorageException failure;
+    private boolean prepared;
+    private boolean closed;
+
+    FileSnapshotInstaller(FileStateStore store, SsTableFiles files, LogPosition position) {
+        this.store = store;
+        this.files = files;
+        this.position = position;
+    }
+
+    @Override
+    public void put(Keyspace keyspace, byte[] key, byte[] value) {
+        requireOpen();
+        if (prepared) throw new IllegalStateException("the new state is prepared; commit it");
+        byte[] stored = value == MemTable.TOMBSTONE ? new byte[0] : value;
+        try {
+            if (pendingTable == null) {
+                thread.call(() -> runIo(() -> pendingTable = files.create()));
+                writer = pendingTable.writer(this::write);
+            }
+            writer.add(keyspace.id(), key, stored);
+        } catch (IOException e) {
+            throw translate(e);
+        }
+        liveBytes[keyspace.id()] +=
+                (long) key.length + stored.length + DataBlock.ENTRY_OVERHEAD_BYTES;
+    }
+
+    @Override
+    public void prepare() {
+        requireOpen();
+        if (prepared) return;
+        prepared = true;
+        if (pendingTable == null) return;
+        try {
+            long bytes = writer.finish();
+            thread.call(() -> runIo(() -> finish(bytes)));
+        } catch (IOException e) {
+            throw translate(e);
+        }
+    }
+
+    /** Takes no lock: a thread that closes the install holds it and waits for this one. */
+    private void finish(long bytes) throws IOException {
+        if (failure != null) throw failure;
+        table = pendingTable.finish(bytes);
+        pendingTable = null;
+    }
+
+    @Override
+    public void commit() {
+        prepare();
+        thread.call(() ->
+                runIo(() -> {
+                    SsTable installed = table;
+                    table = null; // the store's from here on, whatever becomes of it
+                    store.commitInstall(position, liveBytes, installed);
+                }));
+        markClosed();
+    }
+
+    private interface IoAction {
+        void run() throws IOException;
+    }
+
+    private Void runIo(IoAction action) {
+        try {
+            action.run();
+            return null;
+        } catch (StorageException.FatalException | StorageException.CorruptionException e) {
+            throw store.markFailed(e);
+        } catch (IOException e) {
+            throw translate(e);
+        }
+    }
+
+    /** A full disk ends the install, anything else the store. */
+    private StorageException translate(IOException e) {
+        StorageException exception = StorageException.of("cannot install the new state", e);
+        return exception instanceof StorageException.FatalException
+                ? store.markFailed(exception)
+                : exception;
+    }
+
+    @Override
+    public synchronized void close() {
+        if (closed) return;
+        try {
+            thread.call(() -> runIo(this::discard));
+        } catch (StorageException e) {
+            // The store has reported it, and the next open removes what is left.
+        } finally {
+            markClosed();
+        }
+    }
+
+    private synchronized void markClosed() {
+        if (closed) return;
+        closed = true;
+        thread.shutdown();
+        store.endInstall();
+    }
+
+    private void discard() throws IOException {
+        // The feeder may be in the middle of a step; what it gives this thread is void now.
+        if (failure == null) failure = new StorageException.ClosedException("install");
+        if (pendingTable != null) pendingTable.discard();
+        files.discard(table);
+    }
+
+    /** Gives a chunk to the writing thread. */
+    private void write(ByteBuffer chunk, long offset) {
+        pending.acquireUninterruptibly();
+        SsTableFiles.PendingTable target = pendingTable;
+        thread.execute(() -> {
+            try {
+                if (failure == null) runIo(() -> target.write(chunk, offset));
+            } catch (StorageException e) {
+                failure = e;
+            } finally {
+                pending.release();
+            }
+        });
+        if (failure != null) throw failure;
+    }
+
+    private synchronized void requireOpen() {
+        if (closed) throw new StorageException.ClosedException("install");
+        if (failure != null) throw failure;
+    }
+}

@@ -1,0 +1,736 @@
+package io.quorate.backend.file.lsm;
+
+import io.quorate.backend.file.FileStorageProvider;
+import io.quorate.spi.storage.DirectoryLock;
+import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.FormatMarker;
+import io.quorate.spi.storage.IoThread;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageEnv;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.WriteBatch;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongPredicate;
+
+/**
+ * A log-structured merge tree whose write-ahead log is the Raft log. A commit changes the mem-table
+ * only; what a crash takes is replayed by the engine from {@link #durableApplied()} (I2, I4). When
+ * the mem-table is large, or a commit asks for FORCE, it is frozen and flushed to a new table file,
+ * and a new {@link Manifest} makes table and position durable together.
+ *
+ * <p>Everything readable is one immutable {@link Version}; a view is a reference to one. Three
+ * threads change it: the committer (mem-table), the flusher (frozen to table), the merger (many
+ * tables to one). Locks, in the order in which they are taken, none held by readers over I/O:
+ *
+ * <ul>
+ *   <li>{@code commitLock}: held to change or freeze the mem-table;
+ *   <li>{@code manifestLock}: held to change the list of tables, also while the manifest is
+ *       written;
+ *   <li>{@code lock}: replaces {@link #version}; never held over I/O.
+ * </ul>
+ *
+ * <p>A full disk leaves the frozen mem-tables in the heap: their FORCE futures fail with NoSpace,
+ * and the next flush tries again. A merge that finds no room leaves the tables as they are, until
+ * the next flush or until other tables are deleted. Any other I/O error, also of a read, poisons
+ * the store.
+ */
+public final class FileStateStore implements StateStore {
+    /** The format of the tables. 2 keeps the middles of long values apart from the keys. */
+    private static final int FORMAT = 2;
+
+    /** Frozen mem-tables may take this many times the heap of one before commits wait. */
+    private static final int MAX_IMMUTABLE_MEMTABLES = 3;
+
+    private final StorageEnv env;
+    private final Path directory;
+    private final LsmSettings settings;
+    private final AutoCloseable directoryLock;
+    private final SsTableFiles files;
+    private final IoThread flusher = new IoThread("quorate-state-flush");
+    private final IoThread compactor = new IoThread("quorate-state-merge");
+
+    private final ReentrantLock commitLock = new ReentrantLock();
+    private final ReentrantLock manifestLock = new ReentrantLock();
+    private final Object lock = new Object();
+
+    private volatile Version version;
+    private volatile StorageException failure;
+    private volatile boolean closed;
+
+    // Guarded by manifestLock for writing.
+    private volatile LogPosition durableApplied;
+
+    // Guarded by lock.
+    private final ArrayDeque<SyncRequest> syncRequests = new ArrayDeque<>();
+    private long sequence;
+    private long epoch; // counts installs: what was begun before one is void after it
+    private StorageException.NoSpaceException flushFailure;
+    private boolean flushing;
+    private boolean compacting;
+    private FileSnapshotInstaller installer;
+
+    /** A caller that waits for a frozen mem-table to be durable. */
+    private record SyncRequest(long sequence, CompletableFuture<Void> future, long startNanos) {}
+
+    private FileStateStore(
+            StorageEnv env,
+            LsmSettings settings,
+            AutoCloseable directoryLock,
+            SsTableFiles files,
+            Manifest manifest,
+            List<SsTable> tables) {
+        this.env = env;
+        this.directory = env.directory();
+        this.settings = settings;
+        this.directoryLock = directoryLock;
+        this.files = files;
+        durableApplied = manifest.applied();
+        version = Version.of(manifest.applied(), manifest.liveBytes(), tables, this::dispose);
+    }
+
+    /** Opens and recovers, or creates, the state of a directory. */
+    public static FileStateStore open(StorageEnv env) {
+        LsmSettings settings = LsmSettings.of(env.settings());
+        AutoCloseable directoryLock = DirectoryLock.acquire(env);
+        boolean opened = false;
+        IoThread opener = new IoThread("quorate-state-open");
+        try {
+            FileStateStore store = opener.call(() -> openLocked(env, settings, directoryLock));
+            opened = true;
+            store.maybeScheduleCompaction();
+            return store;
+        } finally {
+            opener.shutdown();
+            if (!opened) DirectoryLock.release(directoryLock);
+        }
+    }
+
+    private static FileStateStore openLocked(
+            StorageEnv env, LsmSettings settings, AutoCloseable directoryLock) {
+        FileIo io = env.io();
+        Path directory = env.directory();
+        try {
+            // The stamp is written last: where it exists, a missing manifest is corruption.
+            boolean hasMarker = FormatMarker.find(io, directory).isPresent();
+            if (hasMarker) checkFormat(io, directory);
+            DirectoryLock.recover(io, directory);
+            Manifest manifest = readOrCreate(io, directory, hasMarker);
+            if (!hasMarker) checkFormat(io, directory);
+            deleteOrphanedTables(io, directory, manifest);
+            SsTableFiles files =
+                    new SsTableFiles(
+                            io,
+                            directory,
+                            settings.blockBytes(),
+                            new BlockCache(settings.cacheBytes()),
+                            manifest.nextTableId());
+            List<SsTable> tables = files.openAll(manifest.tables());
+            return new FileStateStore(env, settings, directoryLock, files, manifest, tables);
+        } catch (IOException e) {
+            throw StorageException.of("cannot open the state in " + directory, e);
+        }
+    }
+
+    private static void checkFormat(FileIo io, Path directory) {
+        int found =
+                new FormatMarker(FileStorageProvider.NAME, StorageProvider.Part.STATE, FORMAT)
+                        .verifyOrCreate(io, directory);
+        if (found == FORMAT) return;
+        throw new StorageException.IncompatibleFormatException(
+                directory
+                        + " was written in format "
+                        + found
+                        + " by a build before the first release; this server reads format "
+                        + FORMAT
+                        + ". Save a snapshot with that build and restore it with this one.");
+    }
+
+    private static Manifest readOrCreate(FileIo io, Path directory, boolean hasMarker)
+            throws IOException {
+        Path file = Manifest.path(directory);
+        if (io.exists(file)) return Manifest.read(io, directory);
+        if (hasMarker || io.list(directory).stream().anyMatch(path -> SsTable.parseId(path) != 0)) {
+            throw new StorageException.CorruptionException(
+                    file + " is missing; restore this member from its peers or from a backup",
+                    null);
+        }
+        Manifest manifest = Manifest.empty();
+        manifest.write(io, directory);
+        return manifest;
+    }
+
+    /** Tables that a crash left before, or after, a manifest named them. */
+    private static void deleteOrphanedTables(FileIo io, Path directory, Manifest manifest)
+            throws IOException {
+        Set<Long> liveIds = new HashSet<>();
+        for (Manifest.TableRef table : manifest.tables()) liveIds.add(table.id());
+        for (Path path : io.list(directory)) {
+            long id = SsTable.parseId(path);
+            if (id != 0 && !liveIds.contains(id)) io.delete(path);
+        }
+    }
+
+    @Override
+    public LogPosition applied() {
+        return currentVersion().applied();
+    }
+
+    @Override
+    public LogPosition durableApplied() {
+        currentVersion();
+        return durableApplied;
+    }
+
+    @Override
+    public CompletableFuture<Void> commit(
+            WriteBatch batch, LogPosition position, Durability durability) {
+        stallIfNeeded();
+        commitLock.lock();
+        try {
+            Version old = acquireVersion();
+            try {
+                if (position.index() < old.applied().index()) {
+                    throw new IllegalArgumentException(
+                            "commit at index "
+                                    + position.index()
+                                    + " after "
+                                    + old.applied().index());
+                }
+                BatchApplier applier = new BatchApplier(old);
+                applier.apply(batch);
+                return publish(position, applier, durability);
+            } catch (StorageException.FatalException | StorageException.CorruptionException e) {
+                throw markFailed(e);
+            } finally {
+                old.resources().release();
+            }
+        } finally {
+            commitLock.unlock();
+        }
+    }
+
+    private CompletableFuture<Void> publish(
+            LogPosition position, BatchApplier applier, Durability durability) {
+        MemTable memtable = applier.memTable();
+        boolean sync = durability == Durability.SYNC;
+        CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
+        VersionResources replaced;
+        synchronized (lock) {
+            version = currentVersion().with(position, memtable, applier.liveBytes());
+            if (!sync && version.memoryBytes() < settings.memtableBytes()) return done;
+            if (sync) {
+                done = new CompletableFuture<>();
+                replaced = freezeAndSync(done);
+            } else {
+                replaced = freeze();
+            }
+        }
+        if (replaced != null) replaced.release();
+        return done;
+    }
+
+    /** Has a future completed when all that was committed is durable; as {@link #freeze()}. */
+    private VersionResources freezeAndSync(CompletableFuture<Void> done) {
+        VersionResources replaced = isFrozen(version) ? null : freeze();
+        syncRequests.add(new SyncRequest(sequence, done, System.nanoTime()));
+        scheduleFlush();
+        return replaced;
+    }
+
+    /** Whether all of it waits for the flusher: another force on a full disk would add nothing. */
+    private static boolean isFrozen(Version current) {
+        return current.memtable().isEmpty()
+                && !current.frozen().isEmpty()
+                && current.frozen().getFirst().applied().equals(current.applied());
+    }
+
+    /**
+     * Hands the mem-table to the flusher, also an empty one: it carries the position. Returns what
+     * the caller releases without the lock.
+     */
+    private VersionResources freeze() {
+        Version old = version;
+        version = old.freeze(++sequence);
+        scheduleFlush();
+        return old.resources();
+    }
+
+    private void scheduleFlush() {
+        if (flushing) return;
+        flushing = true;
+        flusher.execute(this::flush);
+    }
+
+    /** Holds a committer back while the flusher is far behind; refuses it on a full disk. */
+    private void stallIfNeeded() {
+        boolean interrupted = false;
+        synchronized (lock) {
+            boolean retried = false;
+            while (currentVersion().frozenMemoryBytes()
+                    > MAX_IMMUTABLE_MEMTABLES * settings.memtableBytes()) {
+                if (!flushing) {
+                    if (retried && flushFailure != null) throw withCallerStackTrace(flushFailure);
+                    retried = true;
+                    scheduleFlush();
+                }
+                try {
+                    lock.wait();
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                }
+            }
+        }
+        if (interrupted) Thread.currentThread().interrupt();
+    }
+
+    /** The flusher's failure with the trace of the caller that gets it. */
+    private static StorageException.NoSpaceException withCallerStackTrace(
+            StorageException.NoSpaceException failure) {
+        return new StorageException.NoSpaceException(failure.getMessage(), failure);
+    }
+
+    @Override
+    public ReadView view() {
+        return new FileReadView(this, acquireVersion());
+    }
+
+    /** The present version with a reference on its set, which the caller releases. */
+    private Version acquireVersion() {
+        while (true) {
+            Version current = currentVersion();
+            if (current.resources().tryRetain()) return current;
+            // Replaced between the two steps: the next version has live tables.
+        }
+    }
+
+    // ---- flush ----
+
+    private void flush() {
+        Version snapshot;
+        long startEpoch;
+        synchronized (lock) {
+            snapshot = version;
+            startEpoch = epoch;
+            boolean skip = snapshot.frozen().isEmpty() || failure != null || closed;
+            if (skip || !snapshot.resources().tryRetain()) {
+                endFlush(null);
+                return;
+            }
+        }
+        try {
+            List<SyncRequest> done = flush(snapshot, startEpoch);
+            endFlush(null);
+            for (SyncRequest request : done) {
+                env.observe(StorageEnv.Timing.STATE_COMMIT, System.nanoTime() - request.startNanos);
+                request.future.complete(null);
+            }
+            maybeScheduleCompaction();
+        } catch (StorageException.NoSpaceException e) {
+            List<SyncRequest> failed = endFlush(e);
+            for (SyncRequest request : failed) request.future.completeExceptionally(e);
+        } catch (StorageException.ClosedException e) {
+            endFlush(null); // close() waits for the end of this
+        } catch (StorageException e) {
+            markFailed(e);
+        } catch (RuntimeException | Error e) {
+            markFailed(new StorageException.FatalException("the state flusher failed: " + e, e));
+        }
+    }
+
+    private List<SyncRequest> flush(Version snapshot, long startEpoch) {
+        try {
+            return commitFlush(snapshot.frozen(), writeTable(snapshot.frozen()), startEpoch);
+        } catch (IOException e) {
+            throw StorageException.of("cannot write the state in " + directory, e);
+        } finally {
+            snapshot.resources().release();
+        }
+    }
+
+    /** All frozen mem-tables as one table, or null when they hold nothing. */
+    private SsTable writeTable(List<Version.FrozenMemTable> memtables) throws IOException {
+        List<SsTableCompaction.Layer> layers = new ArrayList<>();
+        for (Version.FrozenMemTable immutable : memtables) {
+            layers.add(SsTableCompaction.Layer.of(immutable.memtable()));
+        }
+        return files.write(writer -> SsTableCompaction.merge(layers, false, writer, () -> closed));
+    }
+
+    private List<SyncRequest> commitFlush(
+            List<Version.FrozenMemTable> memtables, SsTable table, long startEpoch)
+            throws IOException {
+        Version.FrozenMemTable newest = memtables.getFirst();
+        manifestLock.lock();
+        try {
+            synchronized (lock) {
+                if (epoch != startEpoch) {
+                    files.discard(table);
+                    return List.of();
+                }
+            }
+            List<SsTable> tables = new ArrayList<>(version.resources().tables());
+            if (table != null) tables.addFirst(table);
+            writeManifest(newest.applied(), newest.liveBytes(), tables, table);
+            return installFlushed(newest, tables);
+        } finally {
+            manifestLock.unlock();
+        }
+    }
+
+    /** Makes the list of tables durable; the new one is discarded when that found no space. */
+    private void writeManifest(
+            LogPosition applied, long[] liveBytes, List<SsTable> tables, SsTable newOrNull)
+            throws IOException {
+        try {
+            files.writeManifest(applied, liveBytes, tables);
+        } catch (FileIo.DiskFullException e) {
+            files.discard(newOrNull);
+            throw e;
+        }
+        durableApplied = applied;
+    }
+
+    private List<SyncRequest> installFlushed(Version.FrozenMemTable newest, List<SsTable> tables) {
+        long flushed = newest.sequence();
+        VersionResources replaced;
+        List<SyncRequest> done = new ArrayList<>();
+        synchronized (lock) {
+            replaced = version.resources();
+            version = version.afterFlush(flushed, tables, newest.liveBytes());
+            while (!syncRequests.isEmpty() && syncRequests.peek().sequence <= flushed) {
+                done.add(syncRequests.poll());
+            }
+        }
+        replaced.release();
+        return done;
+    }
+
+    /**
+     * Wakes the threads that wait for the flusher; on a full disk returns the callers that waited
+     * for durability.
+     */
+    private List<SyncRequest> endFlush(StorageException.NoSpaceException noSpace) {
+        List<SyncRequest> failed = new ArrayList<>();
+        synchronized (lock) {
+            flushing = false;
+            flushFailure = noSpace;
+            if (noSpace != null) {
+                failed.addAll(syncRequests);
+                syncRequests.clear();
+            } else if (!version.frozen().isEmpty() && failure == null && !closed) {
+                scheduleFlush();
+            }
+            lock.notifyAll();
+        }
+        return failed;
+    }
+
+    // ---- merge ----
+
+    private void maybeScheduleCompaction() {
+        synchronized (lock) {
+            if (compacting || closed || failure != null) return;
+            if (pickCompactionInputs(version.resources(), bytes -> true).isEmpty()) return;
+            compacting = true;
+            compactor.execute(this::runCompactions);
+        }
+    }
+
+    private void runCompactions() {
+        try {
+            while (compactOnce(false)) continue;
+        } catch (StorageException.NoSpaceException | StorageException.ClosedException e) {
+            return; // the next flush tries again; close() waits for the end of this
+        } catch (StorageException e) {
+            markFailed(e);
+        } catch (RuntimeException | Error e) {
+            markFailed(new StorageException.FatalException("the state merger failed: " + e, e));
+        } finally {
+            synchronized (lock) {
+                compacting = false;
+            }
+        }
+    }
+
+    /** Merges what is worth it, or everything; false when there was nothing to do. */
+    private boolean compactOnce(boolean full) {
+        Version base = acquireVersionIfUsable();
+        if (base == null) return false;
+        try {
+            List<SsTable> all = base.resources().tables();
+            // What waits to be flushed has the first claim on what is free.
+            long freeBytes = env.io().usableBytes(directory) - base.memtableFileBytes();
+            List<SsTable> inputs =
+                    full
+                            ? all
+                            : pickCompactionInputs(
+                                    base.resources(), bytes -> fits(bytes, freeBytes));
+            if (inputs.isEmpty()) return false;
+            boolean bottommost = inputs.getLast() == all.getLast();
+            if (inputs.size() == 1
+                    && !(bottommost && SsTableCompaction.hasTombstones(inputs.getFirst()))) {
+                return false;
+            }
+            if (full) requireSpace(base.resources(), freeBytes);
+            List<SsTableCompaction.Layer> layers = new ArrayList<>();
+            for (SsTable table : inputs) layers.add(SsTableCompaction.Layer.of(table));
+            SsTable output =
+                    files.write(writer ->
+                            SsTableCompaction.merge(layers, bottommost, writer, () -> closed));
+            return commitCompaction(inputs, output);
+        } catch (IOException e) {
+            throw StorageException.of("cannot merge the state in " + directory, e);
+        } finally {
+            base.resources().release();
+        }
+    }
+
+    private List<SsTable> pickCompactionInputs(VersionResources resources, LongPredicate fits) {
+        return SsTableCompaction.pickInputs(resources, settings.maxTables(), fits);
+    }
+
+    /** Flushes go on beside a merge, so it leaves as much again as it takes, or a mem-table. */
+    private boolean fits(long bytes, long freeBytes) {
+        return bytes + Math.min(bytes, settings.memtableBytes()) <= freeBytes;
+    }
+
+    private void requireSpace(VersionResources resources, long freeBytes) {
+        long liveBytes = resources.totalTableLiveBytes();
+        if (liveBytes <= freeBytes) return;
+        throw new StorageException.NoSpaceException(
+                "a defragmentation of "
+                        + directory
+                        + " writes "
+                        + liveBytes
+                        + " bytes and finds room for "
+                        + Math.max(0, freeBytes)
+                        + "; free space",
+                null);
+    }
+
+    private Version acquireVersionIfUsable() {
+        while (failure == null && !closed) {
+            Version current = version;
+            if (current.resources().tryRetain()) return current;
+        }
+        return null;
+    }
+
+    private boolean commitCompaction(List<SsTable> inputs, SsTable output) throws IOException {
+        VersionResources replaced;
+        manifestLock.lock();
+        try {
+            List<SsTable> current = version.resources().tables();
+            int firstIndex = current.indexOf(inputs.getFirst());
+            if (firstIndex < 0 || closed) {
+                // An install, or the end, came in between.
+                files.discard(output);
+                return false;
+            }
+            List<SsTable> tables = new ArrayList<>(current);
+            tables.subList(firstIndex, firstIndex + inputs.size()).clear();
+            if (output != null) tables.add(firstIndex, output);
+            long[] liveBytes = version.resources().tableLiveBytes();
+            writeManifest(durableApplied, liveBytes, tables, output);
+            for (SsTable table : inputs) table.markObsolete();
+            synchronized (lock) {
+                replaced = version.resources();
+                version = version.afterCompaction(tables);
+            }
+        } finally {
+            manifestLock.unlock();
+        }
+        replaced.release();
+        return true;
+    }
+
+    // ---- install ----
+
+    @Override
+    public SnapshotInstaller beginInstall(LogPosition position) {
+        synchronized (lock) {
+            currentVersion();
+            if (installer != null) {
+                throw new IllegalStateException("another install is open; close it first");
+            }
+            installer = new FileSnapshotInstaller(this, files, position);
+            return installer;
+        }
+    }
+
+    void endInstall() {
+        synchronized (lock) {
+            installer = null;
+        }
+    }
+
+    /** Runs on the install's own thread: the manifest is the moment of the switch. */
+    void commitInstall(LogPosition position, long[] liveBytes, SsTable tableOrNull)
+            throws IOException {
+        VersionResources replaced;
+        List<SyncRequest> superseded;
+        commitLock.lock();
+        try {
+            manifestLock.lock();
+            try {
+                currentVersion();
+                List<SsTable> tables = tableOrNull == null ? List.of() : List.of(tableOrNull);
+                writeManifest(position, liveBytes, tables, tableOrNull);
+                for (SsTable table : version.resources().tables()) table.markObsolete();
+                synchronized (lock) {
+                    replaced = version.resources();
+                    epoch++;
+                    version = Version.of(position, liveBytes, tables, this::dispose);
+                    superseded = new ArrayList<>(syncRequests);
+                    syncRequests.clear();
+                }
+            } finally {
+                manifestLock.unlock();
+            }
+        } finally {
+            commitLock.unlock();
+        }
+        replaced.release();
+        for (SyncRequest request : superseded) request.future.complete(null);
+    }
+
+    // ---- the rest ----
+
+    /** Bytes of the table files, and what the mem-tables will add to them. */
+    @Override
+    public long sizeOnDisk() {
+        Version current = currentVersion();
+        return current.tableBytes() + current.memtableFileBytes();
+    }
+
+    @Override
+    public long sizeInUse() {
+        return currentVersion().totalLiveBytes();
+    }
+
+    @Override
+    public void defragment() {
+        CompletableFuture<Void> flushed = new CompletableFuture<>();
+        VersionResources replaced;
+        commitLock.lock();
+        try {
+            synchronized (lock) {
+                currentVersion();
+                replaced = freezeAndSync(flushed);
+            }
+        } finally {
+            commitLock.unlock();
+        }
+        if (replaced != null) replaced.release();
+        IoThread.await(flushed);
+        try {
+            compactor.call(() -> compactOnce(true));
+            // Files that nobody reads are deleted there; the caller looks at the disk next.
+            flusher.call(() -> null);
+        } catch (RejectedExecutionException e) {
+            throw new StorageException.ClosedException("state store " + directory);
+        } catch (StorageException.NoSpaceException | StorageException.ClosedException e) {
+            throw e;
+        } catch (StorageException e) {
+            throw markFailed(e);
+        }
+    }
+
+    @Override
+    public void verify() {
+        Version current = acquireVersion();
+        try {
+            Manifest.read(env.io(), directory);
+            for (SsTable table : current.resources().tables()) table.verify();
+        } catch (IOException e) {
+            throw markFailed(StorageException.of("cannot read the state in " + directory, e));
+        } catch (StorageException.FatalException | StorageException.CorruptionException e) {
+            throw markFailed(e);
+        } finally {
+            current.resources().release();
+        }
+    }
+
+    @Override
+    public void close() {
+        FileSnapshotInstaller openInstaller;
+        synchronized (lock) {
+            if (closed) return;
+            closed = true;
+            openInstaller = installer;
+            lock.notifyAll();
+        }
+        try {
+            if (openInstaller != null) openInstaller.close();
+        } finally {
+            shutdown();
+        }
+    }
+
+    private void shutdown() {
+        compactor.shutdown();
+        flusher.shutdown();
+        List<SyncRequest> pending;
+        synchronized (lock) {
+            pending = new ArrayList<>(syncRequests);
+            syncRequests.clear();
+        }
+        StorageException closedError =
+                new StorageException.ClosedException("state store " + directory);
+        for (SyncRequest request : pending) request.future.completeExceptionally(closedError);
+        version.resources().release();
+        DirectoryLock.release(directoryLock);
+    }
+
+    private Version currentVersion() {
+        if (closed) throw new StorageException.ClosedException("state store " + directory);
+        StorageException cause = failure;
+        if (cause != null) throw cause;
+        return version;
+    }
+
+    /** Nobody holds the table any more: closes it and, when no manifest names it, deletes it. */
+    private void dispose(SsTable table) {
+        try {
+            if (!closed) {
+                flusher.execute(() -> {
+                    files.dispose(table, this::markFailed);
+                    maybeScheduleCompaction(); // one may have waited for this space
+                });
+                return;
+            }
+        } catch (RejectedExecutionException e) {
+            // The store was closed in this moment: what is left over is deleted at the next open.
+        }
+        files.closeOnly(table, this::markFailed);
+    }
+
+    StorageException markFailed(StorageException cause) {
+        List<SyncRequest> failed;
+        synchronized (lock) {
+            if (failure != null) return failure;
+            failure = cause;
+            failed = new ArrayList<>(syncRequests);
+            syncRequests.clear();
+            flushing = false;
+            lock.notifyAll();
+        }
+        for (SyncRequest request : failed) request.future.completeExceptionally(cause);
+        env.reportFailure(cause);
+        return cause;
+    }
+}

@@ -1,0 +1,166 @@
+package io.quorate.backend.file.lsm;
+
+import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.StorageException;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/** Makes, opens and removes the table files of a directory. Called by threads that do I/O. */
+final class SsTableFiles {
+    private final FileIo io;
+    private final Path directory;
+    private final int blockBytes;
+    private final BlockCache cache;
+    private final AtomicLong nextId;
+
+    SsTableFiles(FileIo io, Path directory, int blockBytes, BlockCache cache, long nextId) {
+        this.io = io;
+        this.directory = directory;
+        this.blockBytes = blockBytes;
+        this.cache = cache;
+        this.nextId = new AtomicLong(nextId);
+    }
+
+    /** Fills a table. */
+    interface TableContent {
+        void writeTo(SsTableWriter writer) throws IOException;
+    }
+
+    List<SsTable> openAll(List<Manifest.TableRef> refs) throws IOException {
+        List<SsTable> tables = new ArrayList<>();
+        boolean done = false;
+        try {
+            for (Manifest.TableRef ref : refs) {
+                tables.add(SsTable.open(io, directory, ref.id(), ref.bytes(), cache));
+            }
+            done = true;
+            return tables;
+        } finally {
+            if (!done) for (SsTable table : tables) table.close();
+        }
+    }
+
+    /** A new table, durable and open, but in no manifest yet; null when it would be empty. */
+    SsTable write(TableContent content) throws IOException {
+        PendingTable pendingTable = create();
+        boolean done = false;
+        try {
+            SsTableWriter writer = pendingTable.writer();
+            content.writeTo(writer);
+            SsTable table = pendingTable.finish(writer);
+            done = table != null;
+            return table;
+        } finally {
+            if (!done) pendingTable.discard();
+        }
+    }
+
+    PendingTable create() throws IOException {
+        long id = nextId.getAndIncrement();
+        Path path = directory.resolve(SsTable.fileName(id));
+        return new PendingTable(id, path, io.open(path, FileIo.Mode.CREATE_NEW));
+    }
+
+    /**
+     * A table that is being written. It is forced piece by piece: one fsync of all of it would keep
+     * the disk, and with it the Raft log's fsyncs, busy for as long as the whole table takes.
+     */
+    final class PendingTable implements SsTableWriter.Sink {
+        private static final int SYNC_INTERVAL_BYTES = 1 << 20;
+
+        private final long id;
+        private final Path path;
+        private final FileIo.Channel channel;
+        private int unsyncedBytes;
+
+        private PendingTable(long id, Path path, FileIo.Channel channel) {
+            this.id = id;
+            this.path = path;
+            this.channel = channel;
+        }
+
+        /** Writes here, in the caller's thread. */
+        SsTableWriter writer() {
+            return writer(this);
+        }
+
+        SsTableWriter writer(SsTableWriter.Sink sink) {
+            return new SsTableWriter(id, blockBytes, sink);
+        }
+
+        @Override
+        public void write(ByteBuffer bytes, long offset) throws IOException {
+            unsyncedBytes += bytes.remaining();
+            channel.write(bytes, offset);
+            if (unsyncedBytes < SYNC_INTERVAL_BYTES) return;
+            sync(false);
+            unsyncedBytes = 0;
+        }
+
+        /** Ends the file and makes it durable; null, and nothing done, for an empty one. */
+        SsTable finish(SsTableWriter writer) throws IOException {
+            if (writer.isEmpty()) return null;
+            return finish(writer.finish());
+        }
+
+        SsTable finish(long bytes) throws IOException {
+            sync(true);
+            channel.close();
+            io.syncDirectory(directory);
+            return SsTable.open(io, directory, id, bytes, cache);
+        }
+
+        private void sync(boolean metadata) {
+            try {
+                channel.sync(metadata);
+            } catch (IOException e) {
+                throw new StorageException.FatalException(
+                        "fsync of " + path + " failed; check the disk, then restart", e);
+            }
+        }
+
+        void discard() throws IOException {
+            channel.close();
+            io.delete(path);
+        }
+    }
+
+    void writeManifest(LogPosition applied, long[] liveBytes, List<SsTable> tables)
+            throws IOException {
+        List<Manifest.TableRef> refs = new ArrayList<>();
+        for (SsTable table : tables) refs.add(new Manifest.TableRef(table.id(), table.bytes()));
+        new Manifest(applied, nextId.get(), liveBytes, refs).write(io, directory);
+    }
+
+    /** Removes a table that never got into a manifest. */
+    void discard(SsTable table) throws IOException {
+        if (table == null) return;
+        table.close();
+        io.delete(table.path());
+    }
+
+    void dispose(SsTable table, Consumer<StorageException> failureHandler) {
+        closeOnly(table, failureHandler);
+        if (!table.isObsolete()) return;
+        try {
+            io.delete(table.path());
+        } catch (IOException e) {
+            failureHandler.accept(StorageException.of("cannot delete " + table.path(), e));
+        }
+    }
+
+    void closeOnly(SsTable table, Consumer<StorageException> failureHandler) {
+        try {
+            table.close();
+        } catch (IOException e) {
+            failureHandler.accept(StorageException.of("cannot close " + table.path(), e));
+        }
+    }
+}

@@ -1,0 +1,813 @@
+package io.quorate.backend.file.wal;
+
+import io.quorate.backend.file.FileStorageProvider;
+import io.quorate.spi.storage.DirectoryLock;
+import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.FormatMarker;
+import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.IoThread;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.StorageEnv;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A write-ahead log in segment files; see {@link WalFormat} for the bytes and {@link WalRecovery}
+ * for what a restart makes of them.
+ *
+ * <p>append() changes the index in memory and encodes its unit into the group that is staged. One
+ * writer thread takes the staged group, writes and forces it, while the next one is being staged,
+ * and has the futures completed in order, by {@link AppendCompleter}. So the slower the disk, the
+ * larger the groups, and between two forces lies next to nothing.
+ *
+ * <p>What can go wrong: no room for a new segment is NoSpace and takes the units that did not reach
+ * the disk back; any other failure of a write or a force poisons the log, because nobody can know
+ * what the disk holds (after a failed fsync the kernel may have dropped the dirty pages).
+ */
+public final class FileRaftLog implements RaftLog {
+    /** In format 2 the {@link WalHeadMarker} is mandatory. Format 1 gets one at its next write. */
+    private static final int FORMAT = 2;
+
+    /** A file offset is an int in memory. */
+    private static final long MAX_BATCH_BYTES = 1 << 30;
+
+    private final StorageEnv env;
+    private final Path directory;
+    private final AutoCloseable directoryLock;
+    private final SegmentPreallocator preallocator;
+    private final long maxCacheBytes;
+    private final Thread writer;
+    private final AppendCompleter completer = new AppendCompleter();
+
+    // Used by the writer thread, and by the opener before it starts.
+    private final WalWatermark watermark;
+    private WalSegment current; // null before the first unit of a new log
+    private WalHeadMarker head; // null in a directory of format 1 that has none yet
+    private boolean mustRoll; // a segment may exist that names the present end of the current one
+    private long offset;
+    private long groupNumber;
+    private long resumeGroup; // above 0: voids the records of a failed or torn group first
+    private WalState logState; // after what is forced
+    private WalGroup spareGroup = new WalGroup();
+
+    // The rest is guarded by lock.
+    private final Object lock = new Object();
+    private final ArrayDeque<WalSegment> segments = new ArrayDeque<>(); // oldest first
+    private WalGroup staging = new WalGroup(); // what the writer takes next
+    private final ArrayDeque<WalBatch> backlog = new ArrayDeque<>(); // what the stage did not take
+    private long backlogBytes;
+    private volatile long
+            segmentFreeBytes; // left in the segment behind all that is staged and queued
+    private int pendingTruncations; // units staged or queued that lower the durable index
+    private CompletableFuture<Void> lastFuture = CompletableFuture.completedFuture(null);
+    private LogIndex index;
+    private LogIdentity identity;
+    private HardState hardState;
+    private long durableIndex;
+    private StorageException failure;
+    private volatile boolean closing;
+    private boolean closed;
+
+    private FileRaftLog(
+            StorageEnv env,
+            WalSettings settings,
+            AutoCloseable directoryLock,
+            WalHeadMarker headOrNull,
+            WalRecovery.Result recovered)
+            throws IOException {
+        this.env = env;
+        this.directory = env.directory();
+        this.directoryLock = directoryLock;
+        this.maxCacheBytes = settings.cacheBytes();
+        this.watermark = new WalWatermark(env.io(), directory);
+        index = recovered.index();
+        identity = recovered.identity();
+        hardState = recovered.hardState();
+        durableIndex = index.lastIndex();
+        segments.addAll(recovered.chain());
+        current = segments.peekLast();
+        head = headOrNull;
+        offset = recovered.end();
+        groupNumber = recovered.group();
+        resumeGroup = recovered.mustResume() ? recovered.highestGroup() + 1 : 0;
+        logState = new WalState(recovered);
+        preallocator = createPreallocator(settings, recovered);
+        boolean durable = false;
+        try {
+            if (current != null) syncRecoveredTail();
+            if (current != null && resumeGroup == 0) {
+                staging.open(current, offset, groupNumber + 1, logState);
+            }
+            segmentFreeBytes = staging.segmentFreeBytes();
+            durable = true;
+        } finally {
+            if (!durable) closeFiles();
+        }
+        preallocator.prepareAsync();
+        writer = Thread.ofPlatform().daemon().name("quorate-log-writer").unstarted(this::writeLoop);
+    }
+
+    /** Opens and recovers, or creates, the log of a directory. */
+    public static FileRaftLog open(StorageEnv env) {
+        WalSettings settings = WalSettings.of(env.settings());
+        AutoCloseable directoryLock = DirectoryLock.acquire(env);
+        boolean opened = false;
+        IoThread opener = new IoThread("quorate-log-open");
+        try {
+            FileRaftLog log = opener.call(() -> openLocked(env, settings, directoryLock));
+            log.writer.start();
+            log.completer.start();
+            opened = true;
+            return log;
+        } finally {
+            opener.shutdown();
+            if (!opened) DirectoryLock.release(directoryLock);
+        }
+    }
+
+    private static FileRaftLog openLocked(
+            StorageEnv env, WalSettings settings, AutoCloseable directoryLock) {
+        Path directory = env.directory();
+        try {
+            WalHeadMarker head = verifyOrCreateMarkers(env.io(), directory);
+            WalRecovery.Result recovered =
+                    WalRecovery.recover(env.io(), directory, head, settings.cacheBytes());
+            return new FileRaftLog(env, settings, directoryLock, head, recovered);
+        } catch (IOException e) {
+            throw StorageException.of("cannot open the raft log in " + directory, e);
+        }
+    }
+
+    /**
+     * Checks the marker files, or creates them. A new log gets its head marker, then its stamp,
+     * then segments, so a crash cannot leave a later one without the earlier ones.
+     *
+     * @return the head marker; null only in format 1
+     */
+    private static WalHeadMarker verifyOrCreateMarkers(FileIo io, Path directory)
+            throws IOException {
+        FormatMarker marker =
+                new FormatMarker(FileStorageProvider.NAME, StorageProvider.Part.LOG, FORMAT);
+        WalHeadMarker head = WalHeadMarker.find(io, directory);
+        if (FormatMarker.find(io, directory).isPresent()) {
+            int format = marker.verifyOrCreate(io, directory);
+            if (head == null && format == FORMAT) throw missingFile(directory, "*.head");
+            DirectoryLock.recover(io, directory);
+            return head;
+        }
+        boolean used = head != null && !head.equals(WalHeadMarker.EMPTY);
+        if (used || io.list(directory).stream().anyMatch(path -> WalSegment.parseId(path) != 0)) {
+            throw missingFile(directory, "STAMP");
+        }
+        DirectoryLock.recover(io, directory);
+        if (head == null) WalHeadMarker.EMPTY.write(io, directory, null);
+        marker.verifyOrCreate(io, directory);
+        return WalHeadMarker.EMPTY;
+    }
+
+    private static StorageException missingFile(Path directory, String file) {
+        return new StorageException.CorruptionException(
+                "the Raft log in "
+                        + directory
+                        + " is incomplete: its "
+                        + file
+                        + " file is missing; restore this member from its peers or from a backup",
+                null);
+    }
+
+    private SegmentPreallocator createPreallocator(
+            WalSettings settings, WalRecovery.Result recovered) throws IOException {
+        long highestId = 0;
+        for (WalSegment segment : recovered.chain()) highestId = Math.max(highestId, segment.id);
+        for (WalSegment segment : recovered.unused()) highestId = Math.max(highestId, segment.id);
+        SegmentPreallocator created =
+                new SegmentPreallocator(
+                        env.io(),
+                        directory,
+                        settings.segmentBytes(),
+                        current == null ? 0 : current.bytes,
+                        highestId + 1,
+                        this::markFailed);
+        for (WalSegment segment : recovered.unused()) created.release(segment);
+        return created;
+    }
+
+    /**
+     * What was read may stand in the page cache only (the process was killed, not the machine), and
+     * a torn tail must be voided before anything is written over it.
+     */
+    private void syncRecoveredTail() throws IOException {
+        current.sync();
+        if (resumeGroup > 0) writeResume();
+    }
+
+    @Override
+    public LogIdentity identity() {
+        synchronized (lock) {
+            requireUsable();
+            return identity;
+        }
+    }
+
+    @Override
+    public void initialize(LogIdentity newIdentity) {
+        WalBatch batch;
+        synchronized (lock) {
+            requireUsable();
+            if (identity != null && !identity.equals(newIdentity)) {
+                throw new IllegalArgumentException(directory + " belongs to " + identity);
+            }
+            batch =
+                    WalBatch.control(
+                            WalFormat.IDENTITY,
+                            undoState(),
+                            newIdentity.clusterId(),
+                            newIdentity.memberId());
+            identity = newIdentity;
+            enqueue(batch);
+        }
+        IoThread.await(batch.future);
+    }
+
+    @Override
+    public long baseIndex() {
+        synchronized (lock) {
+            requireUsable();
+            return index.baseIndex();
+        }
+    }
+
+    @Override
+    public long baseTerm() {
+        synchronized (lock) {
+            requireUsable();
+            return index.baseTerm();
+        }
+    }
+
+    @Override
+    public long lastIndex() {
+        synchronized (lock) {
+            requireUsable();
+            return index.lastIndex();
+        }
+    }
+
+    @Override
+    public long durableIndex() {
+        synchronized (lock) {
+            requireUsable();
+            return durableIndex;
+        }
+    }
+
+    @Override
+    public HardState hardState() {
+        synchronized (lock) {
+            requireUsable();
+            return hardState;
+        }
+    }
+
+    @Override
+    public long term(long entryIndex) {
+        synchronized (lock) {
+            requireUsable();
+            if (entryIndex != index.baseIndex()) requireInRange(entryIndex);
+            return index.term(entryIndex);
+        }
+    }
+
+    @Override
+    public CompletableFuture<Void> append(List<LogEntry> entries, HardState hardStateOrNull) {
+        List<LogEntry> added = List.copyOf(entries);
+        long bytes = WalBatch.bytes(added, hardStateOrNull);
+        if (bytes > MAX_BATCH_BYTES) {
+            throw new IllegalArgumentException(
+                    "a unit of " + bytes + " bytes; at most " + MAX_BATCH_BYTES + " are possible");
+        }
+        requireSpace(bytes);
+        synchronized (lock) {
+            requireUsable();
+            // An empty unit is durable when the one before is.
+            if (added.isEmpty() && hardStateOrNull == null) return lastFuture.copy();
+            requireContiguous(added);
+            WalBatch.UndoState undoState = undoState();
+            LogIndex.Suffix replaced = addToIndex(added);
+            WalBatch batch = WalBatch.append(added, hardStateOrNull, bytes, undoState, replaced);
+            if (hardStateOrNull != null) hardState = hardStateOrNull;
+            enqueue(batch);
+            return batch.future;
+        }
+    }
+
+    private WalBatch.UndoState undoState() {
+        return new WalBatch.UndoState(index, hardState, identity);
+    }
+
+    /**
+     * Refuses a unit while there is no room for the next segment, before anything of it is taken.
+     * That a segment which is just being made fails is rare; the writer then takes units back.
+     */
+    private void requireSpace(long bytes) {
+        if (closing || bytes <= segmentFreeBytes) return;
+        StorageException allocationFailure = preallocator.failureAfterRetry();
+        if (allocationFailure != null) throw allocationFailure;
+    }
+
+    private LogIndex.Suffix addToIndex(List<LogEntry> added) {
+        if (added.isEmpty()) return null;
+        long first = added.getFirst().index();
+        LogIndex.Suffix replaced = null;
+        if (index.contains(first)) {
+            replaced = index.truncateSuffix(first);
+            durableIndex = Math.min(durableIndex, first - 1);
+        }
+        for (LogEntry entry : added) index.add(entry);
+        index.evict(durableIndex);
+        return replaced;
+    }
+
+    private void requireContiguous(List<LogEntry> added) {
+        if (added.isEmpty()) return;
+        long next = added.getFirst().index();
+        if (next > index.lastIndex() + 1) {
+            throw new IllegalArgumentException(
+                    "entry " + next + " leaves a gap after " + index.lastIndex());
+        }
+        long lastCommitted = Math.min(hardState.commit(), index.lastIndex());
+        if (next <= Math.max(index.baseIndex(), lastCommitted)) {
+            throw new IllegalArgumentException("entry " + next + " would replace a committed one");
+        }
+        for (LogEntry entry : added) {
+            if (entry.index() != next++) {
+                throw new IllegalArgumentException(
+                        "entry " + entry.index() + " where " + (next - 1) + " was due");
+            }
+        }
+    }
+
+    private void enqueue(WalBatch batch) {
+        // The writer waits for something to write, and for nothing else.
+        if (isIdle()) lock.notifyAll();
+        if (backlog.isEmpty() && staging.canAdd(batch.bytes)) {
+            staging.add(batch, index);
+        } else {
+            backlog.add(batch);
+            backlogBytes += batch.bytes;
+        }
+        segmentFreeBytes = staging.segmentFreeBytes() - backlogBytes;
+        if (batch.truncatesLog()) pendingTruncations++;
+        lastFuture = batch.future;
+    }
+
+    private boolean isIdle() {
+        return staging.isEmpty() && backlog.isEmpty();
+    }
+
+    @Override
+    public List<LogEntry> read(long from, long toExclusive, long maxBytes) {
+        List<LogEntry> entries = new ArrayList<>();
+        List<WalEntryReader.EntryLocation> locations = new ArrayList<>();
+        synchronized (lock) {
+            requireUsable();
+            if (from >= toExclusive) return List.of();
+            requireInRange(from);
+            requireInRange(toExclusive - 1);
+            long totalBytes = 0;
+            for (long i = from; i < toExclusive; i++) {
+                totalBytes += index.dataLength(i);
+                if (totalBytes > maxBytes && i > from) break;
+                LogEntry cached = index.cached(i);
+                entries.add(cached);
+                if (cached == null) {
+                    locations.add(WalEntryReader.EntryLocation.of(index, i, (int) (i - from)));
+                }
+            }
+            for (WalEntryReader.EntryLocation location : locations) location.segment().retain();
+        }
+        try {
+            WalEntryReader.read(locations, entries);
+        } catch (StorageException.FatalException | StorageException.CorruptionException e) {
+            throw markFailed(e);
+        } finally {
+            for (WalEntryReader.EntryLocation location : locations) location.segment().release();
+        }
+        return entries;
+    }
+
+    @Override
+    public void compact(long newBaseIndex) {
+        synchronized (lock) {
+            requireUsable();
+            if (newBaseIndex <= index.baseIndex()) return;
+            requireInRange(newBaseIndex);
+            if (newBaseIndex > durableIndex) {
+                throw new IllegalArgumentException(
+                        "compact to " + newBaseIndex + " above the durable index " + durableIndex);
+            }
+            index.truncatePrefix(newBaseIndex);
+            enqueue(WalBatch.control(WalFormat.BASE, undoState(), newBaseIndex, index.baseTerm()));
+        }
+    }
+
+    @Override
+    public void reset(long newBaseIndex, long term) {
+        WalBatch batch;
+        synchronized (lock) {
+            requireUsable();
+            batch = WalBatch.control(WalFormat.RESET, undoState(), newBaseIndex, term);
+            index = new LogIndex(maxCacheBytes, newBaseIndex, term);
+            hardState = withCommitAtLeast(hardState, newBaseIndex);
+            durableIndex = newBaseIndex;
+            enqueue(batch);
+        }
+        IoThread.await(batch.future);
+    }
+
+    static HardState withCommitAtLeast(HardState state, long commit) {
+        if (state.commit() >= commit) return state;
+        return new HardState(state.term(), state.vote(), commit);
+    }
+
+    @Override
+    public long sizeOnDisk() {
+        synchronized (lock) {
+            requireUsable();
+            long sum = preallocator.idleBytes();
+            for (WalSegment segment : segments) sum += segment.bytes;
+            return sum;
+        }
+    }
+
+    @Override
+    public void close() {
+        synchronized (lock) {
+            if (closing) return;
+            closing = true;
+            lock.notifyAll();
+        }
+        if (Thread.currentThread() != writer) joinUninterruptibly(writer);
+        completer.close();
+        try {
+            closeFiles();
+        } catch (IOException e) {
+            throw StorageException.of("cannot close the raft log in " + directory, e);
+        } finally {
+            synchronized (lock) {
+                closed = true;
+            }
+            DirectoryLock.release(directoryLock);
+        }
+    }
+
+    private void closeFiles() throws IOException {
+        preallocator.close();
+        for (WalSegment segment : segments) segment.close();
+        watermark.close();
+    }
+
+    /** Waits for a thread to end without regard to interrupts, which stay set. */
+    static void joinUninterruptibly(Thread thread) {
+        boolean interrupted = false;
+        while (thread.isAlive()) {
+            try {
+                thread.join();
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) Thread.currentThread().interrupt();
+    }
+
+    private void requireUsable() {
+        if (closing || closed) throw new StorageException.ClosedException("raft log " + directory);
+        if (failure != null) throw failure;
+    }
+
+    private void requireInRange(long entryIndex) {
+        if (!index.contains(entryIndex)) {
+            throw new IllegalArgumentException(
+                    "entry "
+                            + entryIndex
+                            + " is not held; the log holds ("
+                            + index.baseIndex()
+                            + ", "
+                            + index.lastIndex()
+                            + "]");
+        }
+    }
+
+    // ---- the writer thread ----
+
+    private void writeLoop() {
+        WalGroup next = null;
+        while (next != null || awaitWork()) next = commitGroup(next);
+    }
+
+    /** Waits for something to write; false at the end. */
+    private boolean awaitWork() {
+        synchronized (lock) {
+            while (isIdle() && !closing) waitForWork();
+            return !isIdle();
+        }
+    }
+
+    private void waitForWork() {
+        try {
+            lock.wait();
+        } catch (InterruptedException e) {
+            // Nobody has this thread; if somebody interrupts it all the same, it goes on.
+            Thread.interrupted();
+        }
+    }
+
+    /** What is staged; from here on the next group is staged, behind it. */
+    private WalGroup takeStagedGroup() {
+        WalGroup writeGroup = staging;
+        writeGroup.seal();
+        staging = spareGroup;
+        spareGroup = null;
+        staging.open(
+                writeGroup.segment(),
+                writeGroup.end(),
+                writeGroup.number() + 1,
+                writeGroup.logState());
+        stageBacklog();
+        return writeGroup;
+    }
+
+    private void stageBacklog() {
+        while (!backlog.isEmpty() && staging.canAdd(backlog.peek().bytes)) {
+            backlogBytes -= backlog.peek().bytes;
+            staging.add(backlog.poll(), index);
+        }
+        segmentFreeBytes = staging.segmentFreeBytes() - backlogBytes;
+    }
+
+    /**
+     * Writes and forces a group; without one, finds it. Returns the next one, null while there is
+     * none.
+     */
+    private WalGroup commitGroup(WalGroup group) {
+        List<WalBatch> batches = group == null ? List.of() : group.batches();
+        try {
+            if (group == null) return nextGroup();
+            writeAndSync(group);
+            return completeGroup(group);
+        } catch (StorageException.NoSpaceException e) {
+            rollBack(batches, e);
+            return null;
+        } catch (StorageException e) {
+            failAll(batches, e);
+            return null;
+        } catch (IOException e) {
+            failAll(
+                    batches,
+                    StorageException.of("cannot write to the raft log in " + directory, e));
+            return null;
+        } catch (RuntimeException | Error e) {
+            failAll(
+                    batches,
+                    new StorageException.FatalException("the raft log writer failed: " + e, e));
+            return null;
+        }
+    }
+
+    private WalGroup nextGroup() throws IOException {
+        synchronized (lock) {
+            if (failure != null) throw failure;
+            if (!staging.isEmpty()) return takeStagedGroup();
+        }
+        return openStagingGroup();
+    }
+
+    /**
+     * The stage has no place after an error and when the next unit does not fit the segment. The
+     * rest of a failed group is made void, or the next segment taken.
+     */
+    private WalGroup openStagingGroup() throws IOException {
+        if (resumeGroup > 0 && current != null) writeResume();
+        long needed;
+        synchronized (lock) {
+            needed = backlog.peek().bytes;
+        }
+        if (current == null || mustRoll || offset + needed > current.bytes) rollSegment(needed);
+        synchronized (lock) {
+            staging.open(current, offset, Math.max(groupNumber, resumeGroup) + 1, logState);
+            staging.reserve(needed);
+            stageBacklog();
+            return takeStagedGroup();
+        }
+    }
+
+    /**
+     * Starts the next segment, with its first record as a group of its own. A failed write may
+     * still have stored that record, and recovery would then cut the current segment where the
+     * record says. So nothing more is appended to the current segment.
+     */
+    private void rollSegment(long batchBytes) throws IOException {
+        WalSegment segment = preallocator.take(batchBytes + WalFormat.SEGMENT_HEADER_BYTES);
+        long number = Math.max(groupNumber, resumeGroup) + 1;
+        long[] start = logState.toSegmentHeader(current == null ? 0 : current.id, offset).longs();
+        ByteBuffer record = ByteBuffer.allocate(WalFormat.SEGMENT_HEADER_BYTES);
+        long flags = WalFormat.groupField(number, true, true);
+        WalFormat.putControl(record, 0, segment.id, flags, WalFormat.SEGMENT_HEADER, start);
+        try {
+            segment.write(record.flip(), 0);
+        } catch (FileIo.DiskFullException e) {
+            mustRoll = true;
+            preallocator.release(segment);
+            throw StorageException.of("cannot write " + segment.path, e);
+        }
+        synchronized (lock) {
+            segments.add(segment);
+        }
+        sync(segment);
+        current = segment;
+        offset = WalFormat.SEGMENT_HEADER_BYTES;
+        groupNumber = number;
+        resumeGroup = 0;
+        mustRoll = false;
+        preallocator.prepareAsync();
+    }
+
+    /** Makes the head marker name the current segment, before a unit is written to it. */
+    private void advanceHead() {
+        if (head != null && head.segmentId() == current.id) return;
+        WalHeadMarker next = new WalHeadMarker(current.id, current.bytes);
+        try {
+            next.write(env.io(), directory, head);
+        } catch (IOException e) {
+            throw StorageException.of("cannot write the head marker in " + directory, e);
+        }
+        head = next;
+    }
+
+    /** Voids what a torn or failed group left behind {@link #offset}; see {@link WalFormat}. */
+    private void writeResume() throws IOException {
+        if (current.bytes - offset < WalFormat.controlBytes(0)) return; // no room, so no remnants
+        ByteBuffer record = ByteBuffer.allocate(WalFormat.controlBytes(0));
+        long flags = WalFormat.groupField(resumeGroup, true, true);
+        WalFormat.putControl(record, offset, current.id, flags, WalFormat.RESUME);
+        try {
+            current.write(record.flip(), offset);
+        } catch (FileIo.DiskFullException e) {
+            throw StorageException.of("cannot write " + current.path, e);
+        }
+        current.sync();
+        offset += WalFormat.controlBytes(0);
+        groupNumber = resumeGroup;
+        resumeGroup = 0;
+    }
+
+    private void writeAndSync(WalGroup writeGroup) throws IOException {
+        advanceHead();
+        WalSegment segment = writeGroup.segment();
+        long startNanos = System.nanoTime();
+        try {
+            segment.write(writeGroup.bytes(), writeGroup.start());
+        } catch (FileIo.DiskFullException e) {
+            resumeGroup = Math.max(groupNumber, resumeGroup) + 2;
+            throw StorageException.of("cannot write " + segment.path, e);
+        }
+        long writtenNanos = System.nanoTime();
+        sync(segment);
+        env.observe(StorageEnv.Timing.LOG_WRITE, writtenNanos - startNanos);
+        env.observe(StorageEnv.Timing.LOG_FSYNC, System.nanoTime() - writtenNanos);
+        watermark.advance(segment.id, writeGroup.end());
+    }
+
+    private static void sync(WalSegment segment) {
+        try {
+            segment.sync();
+        } catch (IOException e) {
+            throw new StorageException.FatalException(
+                    "fsync of "
+                            + segment.path
+                            + " failed; check the disk, then restart this member",
+                    e);
+        }
+    }
+
+    /**
+     * After the force: the log says what is durable, and callers that wait for it are told. Returns
+     * the next group, if it is staged.
+     */
+    private WalGroup completeGroup(WalGroup synced) {
+        List<WalBatch> batches = synced.batches();
+        groupNumber = synced.number();
+        resumeGroup = 0;
+        offset = synced.end();
+        List<WalSegment> released = new ArrayList<>();
+        WalGroup next = null;
+        boolean moreToWrite;
+        synchronized (lock) {
+            synced.updateMaxIndexes(segments);
+            logState = synced.logState();
+            durableIndex = logState.lastIndex();
+            pendingTruncations -= synced.truncations();
+            if (pendingTruncations > 0) applyPendingTruncations();
+            while (segments.size() > 1 && segments.peek().maxIndex <= logState.baseIndex()) {
+                released.add(segments.poll());
+            }
+            synced.clear();
+            spareGroup = synced;
+            moreToWrite = !isIdle();
+            if (failure == null && !staging.isEmpty()) next = takeStagedGroup();
+        }
+        if (moreToWrite) completer.completeAsync(batches, null);
+        else completer.complete(batches, null);
+        for (WalSegment segment : released) {
+            segment.runWhenUnreferenced(() -> preallocator.release(segment));
+        }
+        return next;
+    }
+
+    /** What came since may have replaced what was just forced. */
+    private void applyPendingTruncations() {
+        for (WalBatch batch : pendingBatches()) {
+            if (batch.controlKind == WalFormat.RESET) {
+                durableIndex = batch.controlValues[0];
+            } else if (batch.replaced != null) {
+                durableIndex = Math.min(durableIndex, batch.entries.getFirst().index() - 1);
+            }
+        }
+    }
+
+    /** Units that the writer has not taken yet, oldest first. */
+    private List<WalBatch> pendingBatches() {
+        List<WalBatch> pending = new ArrayList<>(staging.batches());
+        pending.addAll(backlog);
+        return pending;
+    }
+
+    /** Undoes the units that are not on disk, newest first: nothing of them took effect. */
+    private void rollBack(List<WalBatch> batches, StorageException.NoSpaceException cause) {
+        List<WalBatch> failed;
+        synchronized (lock) {
+            failed = drainPending(batches);
+            for (WalBatch batch : failed.reversed()) undo(batch);
+            durableIndex = index.lastIndex();
+            segmentFreeBytes = current == null ? 0 : current.bytes - offset;
+            lastFuture = CompletableFuture.completedFuture(null);
+        }
+        completer.complete(failed, cause);
+    }
+
+    /** These and all that came since; afterwards nothing waits and the stage has no place. */
+    private List<WalBatch> drainPending(List<WalBatch> first) {
+        List<WalBatch> all = new ArrayList<>(first);
+        all.addAll(pendingBatches());
+        staging.clear();
+        if (spareGroup == null) spareGroup = new WalGroup();
+        backlog.clear();
+        backlogBytes = 0;
+        pendingTruncations = 0;
+        return all;
+    }
+
+    private void undo(WalBatch batch) {
+        if (batch.controlKind == WalFormat.BASE) return; // nothing is lost: the next one repeats it
+        if (batch.controlKind == WalFormat.RESET) index = batch.undoState.index();
+        if (!batch.entries.isEmpty()) {
+            long first = batch.entries.getFirst().index();
+            if (index.contains(first)) index.truncateSuffix(first);
+            if (batch.replaced != null) index.restore(batch.replaced);
+        }
+        hardState = batch.undoState.hardState();
+        identity = batch.undoState.identity();
+    }
+
+    private void failAll(List<WalBatch> batches, StorageException cause) {
+        StorageException fatal =
+                cause instanceof StorageException.FatalException
+                        ? cause
+                        : new StorageException.FatalException(cause.getMessage(), cause);
+        markFailed(fatal);
+        List<WalBatch> failed;
+        synchronized (lock) {
+            failed = drainPending(batches);
+        }
+        completer.complete(failed, fatal);
+    }
+
+    private StorageException markFailed(StorageException cause) {
+        synchronized (lock) {
+            if (failure != null) return failure;
+            failure = cause;
+        }
+        env.reportFailure(cause);
+        return cause;
+    }
+}

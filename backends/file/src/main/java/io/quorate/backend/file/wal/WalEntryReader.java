@@ -1,0 +1,105 @@
+package io.quorate.backend.file.wal;
+
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.StorageException;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** Reads entries back from their segments, neighbours in one go. */
+final class WalEntryReader {
+    private static final int MAX_RUN_BYTES = 4 << 20;
+
+    /** Records between two entries that are cheaper to read over than to seek past. */
+    private static final int MAX_GAP_BYTES = 1 << 10;
+
+    private WalEntryReader() {}
+
+    /** Where an entry must be read from, and for which position of the answer. */
+    record EntryLocation(
+            long index,
+            long term,
+            int dataLength,
+            WalSegment segment,
+            int offset,
+            int resultIndex) {
+        static EntryLocation of(LogIndex index, long entryIndex, int resultIndex) {
+            return new EntryLocation(
+                    entryIndex,
+                    index.term(entryIndex),
+                    index.dataLength(entryIndex),
+                    index.segment(entryIndex),
+                    index.offset(entryIndex),
+                    resultIndex);
+        }
+
+        int end() {
+            return offset
+                    + (int) WalFormat.recordBytes((long) WalFormat.ENTRY_PREFIX_BYTES + dataLength);
+        }
+    }
+
+    /**
+     * Sets the entries at the positions that the places name.
+     *
+     * @throws StorageException.CorruptionException for a record that is not what was written
+     */
+    static void read(List<EntryLocation> locations, List<LogEntry> entries) {
+        for (int i = 0; i < locations.size(); ) {
+            int end = i + 1;
+            while (end < locations.size() && extendsRun(locations, i, end)) end++;
+            readRun(locations.subList(i, end), entries);
+            i = end;
+        }
+    }
+
+    private static boolean extendsRun(List<EntryLocation> locations, int first, int next) {
+        EntryLocation previous = locations.get(next - 1);
+        EntryLocation location = locations.get(next);
+        int gap = location.offset - previous.end();
+        return location.segment == previous.segment
+                && gap >= 0
+                && gap <= MAX_GAP_BYTES
+                && location.end() - locations.get(first).offset <= MAX_RUN_BYTES;
+    }
+
+    private static void readRun(List<EntryLocation> run, List<LogEntry> entries) {
+        WalSegment segment = run.getFirst().segment;
+        int start = run.getFirst().offset;
+        ByteBuffer bytes = ByteBuffer.allocate(run.getLast().end() - start);
+        try {
+            segment.readFully(bytes, start);
+        } catch (IOException e) {
+            throw StorageException.of("cannot read " + segment.path, e);
+        }
+        bytes.flip();
+        for (EntryLocation location : run) {
+            entries.set(location.resultIndex, decode(bytes, start, location));
+        }
+    }
+
+    private static LogEntry decode(ByteBuffer bytes, int start, EntryLocation location) {
+        int recordOffset = location.offset - start;
+        boolean valid =
+                WalFormat.isIntact(bytes, recordOffset, location.offset, location.segment.id)
+                        && WalFormat.kind(bytes, recordOffset) == WalFormat.ENTRY
+                        && WalFormat.index(bytes, recordOffset) == location.index
+                        && WalFormat.entryTerm(bytes, recordOffset) == location.term;
+        if (!valid) {
+            throw new StorageException.CorruptionException(
+                    location.segment.path
+                            + " at offset "
+                            + location.offset
+                            + " does not hold entry "
+                            + location.index
+                            + " as it was written; restore this member from its peers",
+                    null);
+        }
+        return new LogEntry(
+                location.index,
+                location.term,
+                WalFormat.entryType(bytes, recordOffset),
+                WalFormat.data(bytes, recordOffset));
+    }
+}

@@ -1,0 +1,50 @@
+package io.quorate.backend.file.wal;
+
+import io.quorate.spi.storage.FileIo;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The id and size of the newest segment that may hold acknowledged records. Without it, recovery
+ * could not distinguish a truncated or missing newest segment from a log that ends earlier.
+ *
+ * <p>Both numbers are stored in the name of an empty file, {@code ID-SIZE.head}. It is renamed once
+ * per segment, after the segment's first record is durable and before any unit is written to it. A
+ * rename is atomic, needs one fsync, and allocates no data block on a full disk. Segments are
+ * preallocated, so no crash changes the size of one.
+ *
+ * @param segmentId 0 while the log has no segment
+ * @param segmentBytes size of that segment's file
+ */
+public record WalHeadMarker(long segmentId, long segmentBytes) {
+    public static final WalHeadMarker EMPTY = new WalHeadMarker(0, 0);
+
+    private static final Pattern NAME = Pattern.compile("([0-7][0-9a-f]{15})-([0-9]{1,18})\\.head");
+
+    /** Returns the marker with the highest segment id, or null if the directory has none. */
+    public static WalHeadMarker find(FileIo io, Path directory) throws IOException {
+        WalHeadMarker newest = null;
+        for (Path path : io.list(directory)) {
+            Matcher name = NAME.matcher(path.getFileName().toString());
+            if (!name.matches()) continue;
+            newest =
+                    new WalHeadMarker(
+                            Long.parseLong(name.group(1), 16), Long.parseLong(name.group(2)));
+        }
+        return newest;
+    }
+
+    /** Creates this marker, or renames the previous one to it. Durable on return. */
+    public void write(FileIo io, Path directory, WalHeadMarker previous) throws IOException {
+        if (previous == null) io.open(path(directory), FileIo.Mode.CREATE_NEW).close();
+        else io.rename(previous.path(directory), path(directory));
+        io.syncDirectory(directory);
+    }
+
+    private Path path(Path directory) {
+        return directory.resolve("%016x-%s.head".formatted(segmentId, segmentBytes));
+    }
+}

@@ -1,0 +1,71 @@
+package io.quorate.backend.file.wal;
+
+import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.LogIdentity;
+
+/**
+ * What the units up to some point say. With this a segment starts, so that it can be read without
+ * the segments before it. Guarded as the group that it belongs to.
+ */
+final class WalState {
+    private long lastIndex;
+    private LogIdentity identity;
+    private HardState hardState;
+    private long baseIndex;
+    private long baseTerm;
+
+    WalState(WalRecovery.Result recovered) {
+        lastIndex = recovered.index().lastIndex();
+        identity = recovered.identity();
+        hardState = recovered.hardState();
+        baseIndex = recovered.index().baseIndex();
+        baseTerm = recovered.index().baseTerm();
+    }
+
+    WalState(WalState other) {
+        lastIndex = other.lastIndex;
+        identity = other.identity;
+        hardState = other.hardState;
+        baseIndex = other.baseIndex;
+        baseTerm = other.baseTerm;
+    }
+
+    long lastIndex() {
+        return lastIndex;
+    }
+
+    long baseIndex() {
+        return baseIndex;
+    }
+
+    void apply(WalBatch batch) {
+        if (!batch.entries.isEmpty()) lastIndex = batch.entries.getLast().index();
+        if (batch.hardState != null) hardState = batch.hardState;
+        switch (batch.controlKind) {
+            case WalFormat.IDENTITY ->
+                    identity = new LogIdentity(batch.controlValues[0], batch.controlValues[1]);
+            case WalFormat.BASE -> setBase(batch.controlValues);
+            case WalFormat.RESET -> {
+                setBase(batch.controlValues);
+                lastIndex = baseIndex;
+                hardState = FileRaftLog.withCommitAtLeast(hardState, baseIndex);
+            }
+            default -> {}
+        }
+    }
+
+    private void setBase(long[] control) {
+        baseIndex = control[0];
+        baseTerm = control[1];
+    }
+
+    /**
+     * The first record of a segment that starts here.
+     *
+     * @param previousId 0 for none
+     */
+    WalFormat.SegmentHeader toSegmentHeader(long previousId, long previousEnd) {
+        return new WalFormat.SegmentHeader(
+                previousId, previousEnd, lastIndex, identity, hardState, baseIndex, baseTerm);
+    }
+}

@@ -1,0 +1,609 @@
+package io.quorate.backend.file;
+
+import io.quorate.backend.file.wal.WalHeadMarker;
+import io.quorate.spi.plugin.Settings;
+import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageEnv;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.WriteBatch;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
+
+/**
+ * Backends with one mistake each, which vendors make: the contract suite must find every one. They
+ * are the file backend with something in between, or {@link NaiveStorageProvider}.
+ */
+public final class FaultyBackends {
+    private FaultyBackends() {}
+
+    /** Stands between a caller and an object. */
+    public interface Interceptor {
+        Object call(Method method, Object[] arguments) throws Throwable;
+    }
+
+    public static <T> T intercept(Class<T> type, T delegate, String name, Interceptor interceptor) {
+        return type.cast(
+                Proxy.newProxyInstance(
+                        type.getClassLoader(),
+                        new Class<?>[] {type},
+                        (proxy, method, arguments) -> {
+                            if (method.getName().equals(name)) {
+                                return interceptor.call(method, arguments);
+                            }
+                            return invoke(delegate, method, arguments);
+                        }));
+    }
+
+    private static Object invoke(Object delegate, Method method, Object[] arguments)
+            throws Throwable {
+        try {
+            return method.invoke(delegate, arguments);
+        } catch (InvocationTargetException e) {
+            throw e.getCause();
+        }
+    }
+
+    /** Neither log nor state: whoever opens one has not asked. */
+    static final class NoParts extends DelegatingProvider {
+        @Override
+        public Set<Part> parts() {
+            return Set.of();
+        }
+
+        @Override
+        public RaftLog openLog(StorageEnv env) {
+            throw new AssertionError("it holds no log");
+        }
+
+        @Override
+        public StateStore openState(StorageEnv env) {
+            throw new AssertionError("it holds no state");
+        }
+    }
+
+    /** The file backend, to be spoilt by overriding. */
+    public abstract static class DelegatingProvider implements StorageProvider {
+        private final FileStorageProvider file = new FileStorageProvider();
+
+        @Override
+        public String name() {
+            return file.name();
+        }
+
+        @Override
+        public String description() {
+            return "wrong on purpose";
+        }
+
+        @Override
+        public int spiMajor() {
+            return SPI_MAJOR;
+        }
+
+        @Override
+        public Set<Part> parts() {
+            return file.parts();
+        }
+
+        @Override
+        public Capabilities capabilities() {
+            return file.capabilities();
+        }
+
+        @Override
+        public RaftLog openLog(StorageEnv env) {
+            return file.openLog(env);
+        }
+
+        @Override
+        public StateStore openState(StorageEnv env) {
+            return file.openState(env);
+        }
+    }
+
+    /** Takes the newest segment that it finds, at any length, for the end of its log. */
+    public static final class IgnoresHeadMarker extends DelegatingProvider {
+        @Override
+        public RaftLog openLog(StorageEnv env) {
+            try {
+                WalHeadMarker head = WalHeadMarker.find(env.io(), env.directory());
+                if (head != null) WalHeadMarker.EMPTY.write(env.io(), env.directory(), head);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            return super.openLog(env);
+        }
+    }
+
+    /** Its cursors run past their upper bound. */
+    public static final class IgnoresBounds extends DelegatingProvider {
+        @Override
+        public StateStore openState(StorageEnv env) {
+            StateStore store = super.openState(env);
+            return intercept(
+                    StateStore.class,
+                    store,
+                    "view",
+                    (method, args) -> {
+                        ReadView view = store.view();
+                        return intercept(
+                                ReadView.class,
+                                view,
+                                "cursor",
+                                (innerMethod, innerArgs) ->
+                                        view.cursor(
+                                                (Keyspace) innerArgs[0],
+                                                (byte[]) innerArgs[1],
+                                                null,
+                                                (boolean) innerArgs[3]));
+                    });
+        }
+    }
+
+    /** Its reads give all entries, however many bytes were asked for. */
+    public static final class IgnoresLimits extends DelegatingProvider {
+        @Override
+        public RaftLog openLog(StorageEnv env) {
+            RaftLog log = super.openLog(env);
+            return intercept(
+                    RaftLog.class,
+                    log,
+                    "read",
+                    (method, args) -> log.read((long) args[0], (long) args[1], Long.MAX_VALUE));
+        }
+    }
+
+    /** It takes writes of the thread that wrote first only. */
+    public static final class ThreadConfined extends DelegatingProvider {
+        @Override
+        public RaftLog openLog(StorageEnv env) {
+            RaftLog log = super.openLog(env);
+            AtomicReference<Thread> owner = new AtomicReference<>();
+            return intercept(
+                    RaftLog.class,
+                    log,
+                    "append",
+                    (method, args) -> {
+                        owner.compareAndSet(null, Thread.currentThread());
+                        if (owner.get() != Thread.currentThread()) {
+                            throw new IllegalStateException("this log belongs to another thread");
+                        }
+                        return invoke(log, method, args);
+                    });
+        }
+    }
+
+    /** It holds its lock, which is not reentrant, while futures complete. */
+    public static final class CompletesUnderLock extends DelegatingProvider {
+        @Override
+        public RaftLog openLog(StorageEnv env) {
+            RaftLog log = super.openLog(env);
+            Semaphore lock = new Semaphore(1);
+            return intercept(
+                    RaftLog.class,
+                    log,
+                    "append",
+                    (method, args) -> {
+                        if (!lock.tryAcquire(5, TimeUnit.SECONDS)) {
+                            throw new IllegalStateException("deadlock: the log is locked");
+                        }
+                        CompletableFuture<?> delegate =
+                                (CompletableFuture<?>) invoke(log, method, args);
+                        lock.release();
+                        CompletableFuture<Void> result = new CompletableFuture<>();
+                        delegate.whenComplete((done, thrown) -> {
+                            lock.acquireUninterruptibly();
+                            try {
+                                if (thrown == null) result.complete(null);
+                                else result.completeExceptionally(thrown);
+                            } finally {
+                                lock.release();
+                            }
+                        });
+                        return result;
+                    });
+        }
+    }
+
+    /** It tells of every second unit before it tells of the one in front of it. */
+    public static final class CompletesOutOfOrder extends DelegatingProvider {
+        @Override
+        public RaftLog openLog(StorageEnv env) {
+            RaftLog log = super.openLog(env);
+            List<CompletableFuture<Void>> deferred = new ArrayList<>();
+            return intercept(
+                    RaftLog.class,
+                    log,
+                    "append",
+                    (method, args) -> {
+                        CompletableFuture<?> delegate =
+                                (CompletableFuture<?>) invoke(log, method, args);
+                        CompletableFuture<Void> result = new CompletableFuture<>();
+                        if (deferred.isEmpty()) {
+                            deferred.add(result);
+                            return result;
+                        }
+                        CompletableFuture<Void> before = deferred.removeFirst();
+                        delegate.thenRun(() -> {
+                            result.complete(null);
+                            before.complete(null);
+                        });
+                        return result;
+                    });
+        }
+    }
+
+    /** A reset that found no space moves its base all the same. */
+    public static final class PartialReset extends DelegatingProvider {
+        @Override
+        public RaftLog openLog(StorageEnv env) {
+            RaftLog log = super.openLog(env);
+            long[] base = {-1}; // of the reset that failed
+            RaftLog recording =
+                    intercept(
+                            RaftLog.class,
+                            log,
+                            "reset",
+                            (method, args) -> {
+                                base[0] = (long) args[0];
+                                return invoke(log, method, args);
+                            });
+            return intercept(
+                    RaftLog.class,
+                    recording,
+                    "baseIndex",
+                    (method, args) -> base[0] < 0 ? log.baseIndex() : base[0]);
+        }
+    }
+
+    /** It forgets votes. */
+    public static final class DropsHardState extends DelegatingProvider {
+        @Override
+        @SuppressWarnings("unchecked")
+        public RaftLog openLog(StorageEnv env) {
+            RaftLog log = super.openLog(env);
+            HardState[] last = {log.hardState()};
+            RaftLog recording =
+                    intercept(
+                            RaftLog.class,
+                            log,
+                            "append",
+                            (method, args) -> {
+                                if (args[1] != null) last[0] = (HardState) args[1];
+                                return log.append(
+                                        (List<io.quorate.spi.storage.LogEntry>) args[0], null);
+                            });
+            return intercept(RaftLog.class, recording, "hardState", (method, args) -> last[0]);
+        }
+    }
+
+    /** It reports units as durable without any fsync. */
+    public static final class SkipsFsync extends DelegatingProvider {
+        @Override
+        public RaftLog openLog(StorageEnv env) {
+            return super.openLog(withSyncAction(env, channel -> {}));
+        }
+
+        @Override
+        public StateStore openState(StorageEnv env) {
+            return super.openState(withSyncAction(env, channel -> {}));
+        }
+    }
+
+    /** It tries a failed fsync again, and believes the second one. */
+    public static final class RetriesFsync extends DelegatingProvider {
+        private static void syncWithRetry(FileIo.Channel channel) throws java.io.IOException {
+            try {
+                channel.sync(false);
+            } catch (java.io.IOException e) {
+                channel.sync(false);
+            }
+        }
+
+        @Override
+        public RaftLog openLog(StorageEnv env) {
+            return super.openLog(withSyncAction(env, RetriesFsync::syncWithRetry));
+        }
+
+        @Override
+        public StateStore openState(StorageEnv env) {
+            return super.openState(withSyncAction(env, RetriesFsync::syncWithRetry));
+        }
+    }
+
+    private interface SyncAction {
+        void sync(FileIo.Channel channel) throws java.io.IOException;
+    }
+
+    private static StorageEnv withSyncAction(StorageEnv env, SyncAction action) {
+        return withChannels(
+                env,
+                channel ->
+                        intercept(
+                                FileIo.Channel.class,
+                                channel,
+                                "force",
+                                (method, args) -> {
+                                    action.sync(channel);
+                                    return null;
+                                }));
+    }
+
+    private static StorageEnv withChannels(
+            StorageEnv env, UnaryOperator<FileIo.Channel> decorator) {
+        FileIo io = env.io();
+        FileIo faultyIo =
+                intercept(
+                        FileIo.class,
+                        io,
+                        "open",
+                        (method, args) ->
+                                decorator.apply(io.open((Path) args[0], (FileIo.Mode) args[1])));
+        return new Env(env, faultyIo);
+    }
+
+    /** It takes what a read gives for all that it asked for. */
+    public static final class IgnoresShortReads extends DelegatingProvider {
+        private static FileIo.Channel ignoreShortReads(FileIo.Channel channel) {
+            return intercept(
+                    FileIo.Channel.class,
+                    channel,
+                    "read",
+                    (method, args) -> {
+                        ByteBuffer target = (ByteBuffer) args[0];
+                        long available = channel.size() - (long) args[1];
+                        if (available <= 0) return channel.read(target, (long) args[1]);
+                        int requested = (int) Math.min(target.remaining(), available);
+                        int end = target.position() + requested;
+                        channel.read(target, (long) args[1]);
+                        while (target.position() < end) target.put((byte) 0);
+                        return requested;
+                    });
+        }
+
+        @Override
+        public RaftLog openLog(StorageEnv env) {
+            return super.openLog(withChannels(env, IgnoresShortReads::ignoreShortReads));
+        }
+    }
+
+    /** It confirms units and writes a hundred at a time. */
+    public static final class AcknowledgesEarly extends DelegatingProvider {
+        @Override
+        public RaftLog openLog(StorageEnv env) {
+            RaftLog log = super.openLog(env);
+            List<Object[]> waiting = new ArrayList<>();
+            return intercept(
+                    RaftLog.class,
+                    log,
+                    "append",
+                    (method, args) -> {
+                        waiting.add(args);
+                        if (waiting.size() == 100) {
+                            Object last = null;
+                            for (Object[] append : waiting) last = invoke(log, method, append);
+                            waiting.clear();
+                            ((CompletableFuture<?>) last).join();
+                        }
+                        return CompletableFuture.completedFuture(null);
+                    });
+        }
+    }
+
+    private record Env(StorageEnv delegate, FileIo io) implements StorageEnv {
+        @Override
+        public Path directory() {
+            return delegate.directory();
+        }
+
+        @Override
+        public Settings settings() {
+            return delegate.settings();
+        }
+
+        @Override
+        public Executor background() {
+            return delegate.background();
+        }
+
+        @Override
+        public void reportFailure(StorageException failure) {
+            delegate.reportFailure(failure);
+        }
+
+        @Override
+        public void observe(Timing timing, long nanos) {
+            delegate.observe(timing, nanos);
+        }
+    }
+
+    /** What finds the disk full in the background ends the member. */
+    public static final class ReportsFullDisk extends DelegatingProvider {
+        @Override
+        public StateStore openState(StorageEnv env) {
+            FileIo io = env.io();
+            // It does not ask for room before it begins.
+            FileIo unlimitedIo =
+                    intercept(FileIo.class, io, "usableBytes", (method, args) -> Long.MAX_VALUE);
+            FileIo reportingIo =
+                    intercept(
+                            FileIo.class,
+                            unlimitedIo,
+                            "open",
+                            (method, args) -> {
+                                FileIo.Channel channel =
+                                        io.open((Path) args[0], (FileIo.Mode) args[1]);
+                                return intercept(
+                                        FileIo.Channel.class,
+                                        channel,
+                                        "write",
+                                        (innerMethod, innerArgs) ->
+                                                writeAndReport(
+                                                        env, channel, innerMethod, innerArgs));
+                            });
+            return super.openState(new Env(env, reportingIo));
+        }
+
+        private static Object writeAndReport(
+                StorageEnv env, FileIo.Channel channel, Method method, Object[] args)
+                throws Throwable {
+            try {
+                return invoke(channel, method, args);
+            } catch (FileIo.DiskFullException e) {
+                env.reportFailure(StorageException.of("cannot write", e));
+                throw e;
+            }
+        }
+    }
+
+    /** After a failure it still says where it stands. */
+    public static final class UsableAfterFatal extends DelegatingProvider {
+        @Override
+        public StateStore openState(StorageEnv env) {
+            StateStore store = super.openState(env);
+            LogPosition[] last = {LogPosition.NONE};
+            return intercept(
+                    StateStore.class,
+                    store,
+                    "applied",
+                    (method, args) -> {
+                        try {
+                            last[0] = store.applied();
+                        } catch (StorageException.FatalException e) {
+                            // It stands where it stood.
+                        }
+                        return last[0];
+                    });
+        }
+    }
+
+    /** It acknowledges what found no space. */
+    public static final class HidesNoSpace extends DelegatingProvider {
+        private static CompletableFuture<Void> ignoreNoSpace(CompletableFuture<Void> future) {
+            return future.exceptionally(e -> {
+                Throwable cause = e instanceof CompletionException c ? c.getCause() : e;
+                if (cause instanceof StorageException.NoSpaceException) return null;
+                throw new CompletionException(cause);
+            });
+        }
+
+        @Override
+        public StateStore openState(StorageEnv env) {
+            StateStore store = super.openState(env);
+            return intercept(
+                    StateStore.class,
+                    store,
+                    "commit",
+                    (method, args) ->
+                            ignoreNoSpace(
+                                    store.commit(
+                                            (WriteBatch) args[0],
+                                            (LogPosition) args[1],
+                                            (StateStore.Durability) args[2])));
+        }
+    }
+
+    /** Interrupted, it says yes and does nothing. */
+    public static final class DropsAppendOnInterrupt extends DelegatingProvider {
+        @Override
+        public RaftLog openLog(StorageEnv env) {
+            RaftLog log = super.openLog(env);
+            return intercept(
+                    RaftLog.class,
+                    log,
+                    "append",
+                    (method, args) ->
+                            Thread.currentThread().isInterrupted()
+                                    ? CompletableFuture.completedFuture(null)
+                                    : invoke(log, method, args));
+        }
+    }
+
+    /** It collects a whole install in the heap. */
+    public static final class BuffersSnapshot extends DelegatingProvider {
+        private record BufferedRecord(Keyspace keyspace, byte[] key, byte[] value) {}
+
+        @Override
+        public StateStore openState(StorageEnv env) {
+            StateStore store = super.openState(env);
+            return intercept(
+                    StateStore.class,
+                    store,
+                    "beginInstall",
+                    (method, args) -> {
+                        SnapshotInstaller install = store.beginInstall((LogPosition) args[0]);
+                        List<BufferedRecord> buffered = new ArrayList<>();
+                        SnapshotInstaller collecting =
+                                intercept(
+                                        SnapshotInstaller.class,
+                                        install,
+                                        "put",
+                                        (innerMethod, innerArgs) -> {
+                                            buffered.add(
+                                                    new BufferedRecord(
+                                                            (Keyspace) innerArgs[0],
+                                                            (byte[]) innerArgs[1],
+                                                            (byte[]) innerArgs[2]));
+                                            return null;
+                                        });
+                        return intercept(
+                                SnapshotInstaller.class,
+                                collecting,
+                                "commit",
+                                (innerMethod, innerArgs) -> {
+                                    for (BufferedRecord f : buffered) {
+                                        install.put(f.keyspace, f.key, f.value);
+                                    }
+                                    install.commit();
+                                    return null;
+                                });
+                    });
+        }
+    }
+
+    /** It loses deletions. */
+    public static final class DropsDeletes extends DelegatingProvider {
+        @Override
+        public StateStore openState(StorageEnv env) {
+            StateStore store = super.openState(env);
+            return intercept(
+                    StateStore.class,
+                    store,
+                    "commit",
+                    (method, args) -> {
+                        WriteBatch kept = new WriteBatch();
+                        for (WriteBatch.Op op : ((WriteBatch) args[0]).ops()) {
+                            if (op instanceof WriteBatch.Put(var keyspace, var key, var value)) {
+                                kept.put(keyspace, key, value);
+                            }
+                        }
+                        return store.commit(
+                                kept, (LogPosition) args[1], (StateStore.Durability) args[2]);
+                    });
+        }
+    }
+}

@@ -1,0 +1,410 @@
+package io.quorate.backend.file;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.StorageProvider.Part;
+import io.quorate.spi.storage.tck.BlackBoxContract;
+import io.quorate.spi.storage.tck.CompositionContract;
+import io.quorate.spi.storage.tck.FaultContract;
+import io.quorate.spi.storage.tck.FullDiskContract;
+import io.quorate.spi.storage.tck.InstallContract;
+import io.quorate.spi.storage.tck.InterruptContract;
+import io.quorate.spi.storage.tck.RaftLogContract;
+import io.quorate.spi.storage.tck.ReopenContract;
+import io.quorate.spi.storage.tck.StateStoreContract;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.platform.engine.DiscoverySelector;
+import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.LauncherDiscoveryRequest;
+import org.junit.platform.launcher.TestExecutionListener;
+import org.junit.platform.launcher.TestIdentifier;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.regex.Pattern;
+
+/**
+ * A contract suite that cannot fail proves nothing: for each of its groups there is a backend with
+ * a mistake, and the group must turn red on it.
+ */
+class TckSensitivityIT {
+    /** The groups, each with its wrong backend, the story that must fail, and why it fails. */
+    enum Mutation {
+        STATE_CONTRACT(
+                IgnoresBoundsSuite.class,
+                "orderIsUnsignedLexicographic",
+                "expected: <4> but was: <9>"),
+        LOG_CONTRACT(
+                IgnoresLimitsSuite.class,
+                "readsStopAtTheByteLimitButGiveOne",
+                "expected: <3> but was: <10>"),
+        LOG_THREADS(
+                ThreadConfinedSuite.class,
+                "writesComeFromSeveralThreadsInTurn",
+                "belongs to another thread"),
+        LOG_COMPLETIONS(
+                CompletesUnderLockSuite.class,
+                "appendMayBeMadeInsideACompletion",
+                "the log is locked"),
+        LOG_ORDER(
+                OutOfOrderSuite.class,
+                "futuresCompleteInOrder",
+                "before the unit in front of them"),
+        REOPEN(
+                DropsHardStateSuite.class,
+                "identityHardStateAndBaseSurviveWithoutEntries",
+                "but was: <HardState\\[term=0"),
+        KILL(EarlyAckSuite.class, "acknowledgedEntriesSurviveAKill", "[0-9]+ of [0-9]+"),
+        LOST_LOG_FILES(
+                IgnoresHeadMarkerSuite.class,
+                "closedLogWithTruncatedOrMissingFilesIsRejectedOrComplete",
+                "\\.wal.*last index"),
+        LOST_STATE_FILES(
+                NaiveReopenSuite.class,
+                "closedStateWithTruncatedOrMissingFilesIsRejectedOrComplete",
+                "state deleted.*expected: <> but was"),
+        POWER_LOSS_SIMULATED(
+                SkipsFsyncSuite.class,
+                "logComesBackAsAPrefixAfterPowerLoss",
+                "after a power loss|came back to no unit"),
+        SHORT_READS(
+                IgnoresShortReadsSuite.class,
+                "logComesBackAsAPrefixAfterPowerLoss",
+                "cannot open after a power loss|corruption after a power loss|came back to no"
+                        + " unit"),
+        POWER_LOSS_BLACK_BOX(
+                NaiveBlackBoxSuite.class,
+                "whatWasNotForcedIsThereWholeOrNotAtAll",
+                "came back to no commit"),
+        BIT_FLIPS(
+                NaiveBlackBoxSuite.class,
+                "damagedFilesOfTheStateAreNeverServed",
+                "expected: <> but was"),
+        TORN_WRITES(
+                NaiveFaultSuite.class, "aTornCommitOfTheStateIsThereWholeOrNotAtAll", "torn at"),
+        NO_SPACE(
+                HidesNoSpaceSuite.class,
+                "stateWithoutSpaceStaysReadableAndGoesOnWhenThereIs",
+                "forced on a full disk"),
+        NO_SPACE_FOR_A_RESET(
+                PartialResetSuite.class,
+                "aResetWithoutSpaceLeavesTheLogAsItWas",
+                "base 500, not in"),
+        NO_SPACE_AT_ANY_CALL(
+                PartialResetSuite.class, "noSpaceAtAnyCallTakesNothingOfTheLog", "is not held"),
+        NO_SPACE_REPORTED(
+                ReportsFullDiskSuite.class,
+                "backgroundWorkWithoutSpaceWaitsAndIsNotReported",
+                "expected: <\\[\\]> but was: .*NoSpace"),
+        USABLE_AFTER_FATAL(
+                UsableAfterFatalSuite.class,
+                "stateIsPoisonedByAFailedFsync",
+                "Fatal to be thrown, but nothing"),
+        ERROR_AT_ANY_CALL(
+                UsableAfterFatalSuite.class,
+                "anErrorAtAnyCallLosesNothingOfTheState",
+                "Fatal to be thrown"),
+        FAILED_FSYNC(RetriesFsyncSuite.class, "logIsPoisonedByAFailedFsync", "nobody was told"),
+        INTERRUPTS(
+                DropsOnInterruptSuite.class,
+                "acknowledgedUnitsSurviveInterruptsOfTheAppender",
+                "is not held"),
+        INSTALL(
+                BuffersSnapshotSuite.class,
+                "aStateLargerThanTheHeapIsInstalled",
+                "the child failed"),
+        COMPOSITION(DropsDeletesSuite.class, "", "I2: ");
+
+        private final Class<?> suite;
+        private final String testMethod;
+        private final Pattern expectedFailure;
+
+        Mutation(Class<?> suite, String testMethod, String expectedFailure) {
+            this.suite = suite;
+            this.testMethod = testMethod;
+            this.expectedFailure = Pattern.compile(expectedFailure);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void tckDetectsFaultyBackend(Mutation mutation) {
+        Set<String> executed = new ConcurrentSkipListSet<>();
+        Set<String> failed = runAndCollectFailures(selector(mutation), executed);
+        assertFalse(executed.isEmpty(), "nothing ran");
+        assertFalse(failed.isEmpty(), "all of these passed: " + executed);
+        assertTrue(
+                failed.stream()
+                        .anyMatch(message -> mutation.expectedFailure.matcher(message).find()),
+                "failed for another reason: " + failed);
+    }
+
+    /** A plugin may hold a state alone, or a log; here it holds neither, and opens none. */
+    @ParameterizedTest
+    @ValueSource(classes = {NoPartsFaultSuite.class, NoPartsFullDiskSuite.class})
+    void tckSkipsUnimplementedParts(Class<?> suite) {
+        Set<String> executed = new ConcurrentSkipListSet<>();
+        assertEquals(
+                Set.of(), runAndCollectFailures(DiscoverySelectors.selectClass(suite), executed));
+        assertFalse(executed.isEmpty(), "nothing ran");
+    }
+
+    private static DiscoverySelector selector(Mutation mutation) {
+        return mutation.testMethod.isEmpty()
+                ? DiscoverySelectors.selectClass(mutation.suite)
+                : DiscoverySelectors.selectMethod(mutation.suite, method(mutation));
+    }
+
+    private static Method method(Mutation mutation) {
+        for (Class<?> type = mutation.suite; type != null; type = type.getSuperclass()) {
+            for (Method method : type.getDeclaredMethods()) {
+                if (method.getName().equals(mutation.testMethod)) return method;
+            }
+        }
+        throw new AssertionError("no story " + mutation.testMethod);
+    }
+
+    private static Set<String> runAndCollectFailures(
+            DiscoverySelector selector, Set<String> executed) {
+        Set<String> failed = new TreeSet<>();
+        LauncherDiscoveryRequest request =
+                LauncherDiscoveryRequestBuilder.request().selectors(selector).build();
+        LauncherFactory.create()
+                .execute(
+                        request,
+                        new TestExecutionListener() {
+                            @Override
+                            public void executionFinished(
+                                    TestIdentifier test, TestExecutionResult result) {
+                                if (!test.isTest()) return;
+                                executed.add(test.getDisplayName());
+                                if (result.getStatus() == TestExecutionResult.Status.FAILED) {
+                                    failed.add(String.valueOf(result.getThrowable().orElse(null)));
+                                }
+                            }
+                        });
+        return failed;
+    }
+
+    // Named so that no build takes them for tests of its own.
+
+    static final class IgnoresBoundsSuite extends StateStoreContract {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.IgnoresBounds();
+        }
+    }
+
+    static final class IgnoresLimitsSuite extends RaftLogContract {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.IgnoresLimits();
+        }
+    }
+
+    static final class ThreadConfinedSuite extends RaftLogContract {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.ThreadConfined();
+        }
+    }
+
+    static final class CompletesUnderLockSuite extends RaftLogContract {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.CompletesUnderLock();
+        }
+    }
+
+    static final class OutOfOrderSuite extends RaftLogContract {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.CompletesOutOfOrder();
+        }
+    }
+
+    abstract static class ReopenSuite extends ReopenContract {
+        @Override
+        protected Map<String, String> smallLogSettings() {
+            return Map.of();
+        }
+
+        @Override
+        protected Map<String, String> smallStateSettings() {
+            return Map.of();
+        }
+    }
+
+    static final class DropsHardStateSuite extends ReopenSuite {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.DropsHardState();
+        }
+    }
+
+    static final class IgnoresHeadMarkerSuite extends ReopenSuite {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.IgnoresHeadMarker();
+        }
+    }
+
+    static final class NaiveReopenSuite extends ReopenSuite {
+        @Override
+        protected StorageProvider provider() {
+            return new NaiveStorageProvider();
+        }
+    }
+
+    static final class EarlyAckSuite extends ReopenSuite {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.AcknowledgesEarly();
+        }
+    }
+
+    abstract static class FaultSuite extends FaultContract {
+        @Override
+        protected Map<String, String> smallLogSettings() {
+            return Map.of("segment-bytes", "64KiB", "cache-bytes", "2KiB");
+        }
+
+        @Override
+        protected Map<String, String> smallStateSettings() {
+            return Map.of("memtable-bytes", "4KiB", "block-bytes", "256");
+        }
+    }
+
+    static final class SkipsFsyncSuite extends FaultSuite {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.SkipsFsync();
+        }
+    }
+
+    static final class IgnoresShortReadsSuite extends FaultSuite {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.IgnoresShortReads();
+        }
+    }
+
+    abstract static class FullDiskSuite extends FullDiskContract {
+        @Override
+        protected Map<String, String> smallLogSettings() {
+            return Map.of("segment-bytes", "64KiB", "cache-bytes", "2KiB");
+        }
+
+        @Override
+        protected Map<String, String> smallStateSettings() {
+            return Map.of("memtable-bytes", "4KiB", "block-bytes", "256");
+        }
+    }
+
+    static final class NoPartsFaultSuite extends FaultSuite {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.NoParts();
+        }
+    }
+
+    static final class NoPartsFullDiskSuite extends FullDiskSuite {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.NoParts();
+        }
+    }
+
+    static final class HidesNoSpaceSuite extends FullDiskSuite {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.HidesNoSpace();
+        }
+    }
+
+    static final class PartialResetSuite extends FullDiskSuite {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.PartialReset();
+        }
+    }
+
+    static final class ReportsFullDiskSuite extends FullDiskSuite {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.ReportsFullDisk();
+        }
+    }
+
+    static final class UsableAfterFatalSuite extends FaultSuite {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.UsableAfterFatal();
+        }
+    }
+
+    static final class RetriesFsyncSuite extends FaultSuite {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.RetriesFsync();
+        }
+    }
+
+    static final class NaiveFaultSuite extends FaultSuite {
+        @Override
+        protected StorageProvider provider() {
+            return new NaiveStorageProvider();
+        }
+    }
+
+    static final class NaiveBlackBoxSuite extends BlackBoxContract {
+        @Override
+        protected StorageProvider provider() {
+            return new NaiveStorageProvider();
+        }
+    }
+
+    static final class DropsOnInterruptSuite extends InterruptContract {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.DropsAppendOnInterrupt();
+        }
+    }
+
+    static final class BuffersSnapshotSuite extends InstallContract {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.BuffersSnapshot();
+        }
+
+        @Override
+        protected Map<String, String> smallHeapSettings() {
+            return Map.of("memtable-bytes", "4MiB", "cache-bytes", "4MiB");
+        }
+    }
+
+    static final class DropsDeletesSuite extends CompositionContract {
+        @Override
+        protected List<StorageProvider> providers() {
+            return List.of(new FaultyBackends.DropsDeletes());
+        }
+
+        @Override
+        protected Map<String, String> smallFileSettings(StorageProvider provider, Part part) {
+            return Map.of();
+        }
+    }
+}

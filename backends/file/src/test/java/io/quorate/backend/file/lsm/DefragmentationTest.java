@@ -1,0 +1,119 @@
+package io.quorate.backend.file.lsm;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.quorate.backend.file.FaultyBackends;
+import io.quorate.backend.file.FileStorageProvider;
+import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.NioFileIo;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StateStore.Durability;
+import io.quorate.spi.storage.WriteBatch;
+import io.quorate.spi.storage.tck.TestStorageEnv;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+
+/** Nobody waits for the thread that rewrites the tables. */
+@Timeout(120)
+class DefragmentationTest {
+    private static final Keyspace KEYS = new Keyspace(0, "key");
+
+    private final CountDownLatch compactionStarted = new CountDownLatch(1);
+    private final CountDownLatch released = new CountDownLatch(1);
+    private long index;
+
+    @TempDir Path directory;
+
+    @Test
+    void commitsSyncsAndReadsProceedDuringDefragmentation() {
+        StateStore store =
+                new FileStorageProvider()
+                        .openState(
+                                TestStorageEnv.forDirectory(directory)
+                                        .withFileIo(blockingCompactionIo())
+                                        .with("cache-bytes", "0B"));
+        for (int i = 0; i < 3; i++) put(store, i, Durability.SYNC);
+        CompletableFuture<Void> defragmentation = CompletableFuture.runAsync(store::defragment);
+        await(compactionStarted);
+        try (ReadView before = store.view()) {
+            put(store, 3, Durability.LAZY);
+            put(store, 4, Durability.SYNC);
+            assertArrayEquals(value(0), before.get(KEYS, key(0)));
+            assertNull(before.get(KEYS, key(4)));
+        }
+        assertContainsKeys(store, 5);
+        assertFalse(defragmentation.isDone());
+        released.countDown();
+        defragmentation.join();
+        assertContainsKeys(store, 5);
+        store.close();
+    }
+
+    private FileIo blockingCompactionIo() {
+        FileIo disk = new NioFileIo();
+        return FaultyBackends.intercept(
+                FileIo.class,
+                disk,
+                "open",
+                (open, openArgs) -> {
+                    var file = disk.open((Path) openArgs[0], (FileIo.Mode) openArgs[1]);
+                    return FaultyBackends.intercept(
+                            FileIo.Channel.class,
+                            file,
+                            "write",
+                            (write, writeArgs) -> {
+                                if (Thread.currentThread()
+                                        .getName()
+                                        .equals("quorate-state-merge")) {
+                                    compactionStarted.countDown();
+                                    released.await();
+                                }
+                                file.write((ByteBuffer) writeArgs[0], (long) writeArgs[1]);
+                                return null;
+                            });
+                });
+    }
+
+    private static void await(CountDownLatch latch) {
+        try {
+            latch.await();
+        } catch (InterruptedException e) {
+            throw new AssertionError("nobody interrupts this test but its time-out", e);
+        }
+    }
+
+    private void put(StateStore store, int i, Durability durability) {
+        WriteBatch batch = new WriteBatch();
+        batch.put(KEYS, key(i), value(i));
+        store.commit(batch, new LogPosition(++index, 1), durability).join();
+    }
+
+    private static void assertContainsKeys(StateStore store, int count) {
+        try (ReadView view = store.view()) {
+            for (int i = 0; i < count; i++) assertArrayEquals(value(i), view.get(KEYS, key(i)));
+            assertNull(view.get(KEYS, key(count)));
+        }
+    }
+
+    private static byte[] key(int i) {
+        return new byte[] {(byte) i};
+    }
+
+    private static byte[] value(int i) {
+        byte[] value = new byte[20_000];
+        value[0] = (byte) (i + 1);
+        return value;
+    }
+}

@@ -1,0 +1,19 @@
+package io.quorate.backend.file.lsm;
+
+import io.quorate.backend.file.FileStorageProvider;
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.tck.InstallContract;
+
+import java.util.Map;
+
+class FileSnapshotInstallerIT extends InstallContract {
+    @Override
+    protected StorageProvider provider() {
+        return new FileStorageProvider();
+    }
+
+    @Override
+    protected Map<String, String> smallHeapSettings() {
+        return Map.of("memtable-bytes", "4MiB", "cache-bytes", "4MiB");
+    }
+}

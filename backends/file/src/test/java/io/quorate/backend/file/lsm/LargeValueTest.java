@@ -1,0 +1,211 @@
+package io.quorate.backend.file.lsm;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.backend.file.FileStorageProvider;
+import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.FormatMarker;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.NioFileIo;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.tck.TestStorageEnv;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Long values are apart from their keys: a member's start reads the keys of its rows alone. */
+class LargeValueTest {
+    private static final Keyspace KEYS = new Keyspace(0, "key");
+    private static final int RECORDS = 3000;
+    private static final int VALUE_BYTES = 4000;
+
+    @TempDir Path directory;
+    private final AtomicLong bytesRead = new AtomicLong();
+    private final AtomicBoolean failReads = new AtomicBoolean();
+
+    private static byte[] key(int number) {
+        return "%08d".formatted(number).getBytes();
+    }
+
+    private static byte[] value(int number) {
+        byte[] value = new byte[VALUE_BYTES];
+        new Random(number).nextBytes(value);
+        return value;
+    }
+
+    private StateStore open() {
+        return new FileStorageProvider()
+                .openState(
+                        TestStorageEnv.forDirectory(directory)
+                                .with("cache-bytes", "0B")
+                                .withFileIo(
+                                        new CountingFileIo(new NioFileIo(), bytesRead, failReads)));
+    }
+
+    private void install(StateStore store) {
+        try (SnapshotInstaller install = store.beginInstall(new LogPosition(1, 1))) {
+            for (int number = 0; number < RECORDS; number++) {
+                install.put(KEYS, key(number), value(number));
+            }
+            install.commit();
+        }
+    }
+
+    @Test
+    void prefixScanSkipsOverflowBlocks() {
+        try (StateStore store = open()) {
+            install(store);
+            try (ReadView view = store.view();
+                    Cursor cursor = view.cursor(KEYS, null, null, false)) {
+                bytesRead.set(0);
+                int count = 0;
+                while (cursor.next()) {
+                    assertEquals(
+                            VALUE_BYTES, cursor.readPrefixAndSuffix(new byte[128], new byte[16]));
+                    count++;
+                }
+                assertEquals(RECORDS, count);
+                long limit = (long) RECORDS * VALUE_BYTES / 15;
+                assertTrue(bytesRead.get() < limit, bytesRead + " bytes read");
+            }
+        }
+    }
+
+    @Test
+    void largeValueNeedsOneExtraSmallRead() {
+        try (StateStore store = open()) {
+            install(store);
+            try (ReadView view = store.view()) {
+                bytesRead.set(0);
+                assertArrayEquals(value(1234), view.get(KEYS, key(1234)));
+                assertTrue(bytesRead.get() < 28 << 10, bytesRead + " bytes read");
+            }
+        }
+    }
+
+    @Test
+    void overflowReadErrorFailsStore() {
+        try (StateStore store = open()) {
+            install(store);
+            try (ReadView view = store.view();
+                    Cursor cursor = view.cursor(KEYS, null, null, false)) {
+                assertTrue(cursor.next());
+                failReads.set(true);
+                assertThrows(StorageException.FatalException.class, cursor::value);
+                failReads.set(false);
+                assertThrows(StorageException.FatalException.class, store::view);
+            }
+        }
+    }
+
+    @Test
+    void rejectsSsTableFormatOne() {
+        new FormatMarker(FileStorageProvider.NAME, StorageProvider.Part.STATE, 1)
+                .verifyOrCreate(new NioFileIo(), directory);
+        StorageException exception =
+                assertThrows(StorageException.IncompatibleFormatException.class, this::open);
+        assertTrue(exception.getMessage().contains("written in format 1"), exception.getMessage());
+    }
+
+    /** A file system that counts what is read of files, or reads nothing any more. */
+    private record CountingFileIo(FileIo io, AtomicLong read, AtomicBoolean failReads)
+            implements FileIo {
+        @Override
+        public Channel open(Path path, Mode mode) throws IOException {
+            return new CountingChannel(io.open(path, mode), read, failReads);
+        }
+
+        @Override
+        public void rename(Path from, Path to) throws IOException {
+            io.rename(from, to);
+        }
+
+        @Override
+        public void delete(Path path) throws IOException {
+            io.delete(path);
+        }
+
+        @Override
+        public void createDirectory(Path path) throws IOException {
+            io.createDirectory(path);
+        }
+
+        @Override
+        public void syncDirectory(Path path) throws IOException {
+            io.syncDirectory(path);
+        }
+
+        @Override
+        public List<Path> list(Path path) throws IOException {
+            return io.list(path);
+        }
+
+        @Override
+        public boolean exists(Path path) throws IOException {
+            return io.exists(path);
+        }
+
+        @Override
+        public AutoCloseable lock(Path path) throws IOException {
+            return io.lock(path);
+        }
+    }
+
+    private record CountingChannel(FileIo.Channel file, AtomicLong read, AtomicBoolean failReads)
+            implements FileIo.Channel {
+        @Override
+        public int read(ByteBuffer target, long position) throws IOException {
+            if (failReads.get()) throw new IOException("Input/output error (simulated)");
+            int count = file.read(target, position);
+            read.addAndGet(Math.max(0, count));
+            return count;
+        }
+
+        @Override
+        public void write(ByteBuffer source, long position) throws IOException {
+            file.write(source, position);
+        }
+
+        @Override
+        public void sync(boolean metadata) throws IOException {
+            file.sync(metadata);
+        }
+
+        @Override
+        public void preallocate(long bytes) throws IOException {
+            file.preallocate(bytes);
+        }
+
+        @Override
+        public long size() throws IOException {
+            return file.size();
+        }
+
+        @Override
+        public void truncate(long size) throws IOException {
+            file.truncate(size);
+        }
+
+        @Override
+        public void close() throws IOException {
+            file.close();
+        }
+    }
+}

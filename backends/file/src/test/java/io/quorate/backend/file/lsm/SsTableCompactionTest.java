@@ -1,0 +1,58 @@
+package io.quorate.backend.file.lsm;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.List;
+
+final class SsTableCompactionTest {
+    private static final int MAX_TABLES = 6;
+
+    @Test
+    void selectsNothingAtTableLimit() {
+        assertEquals(
+                0,
+                SsTableCompaction.countTablesToCompact(new long[] {1, 1, 1, 1, 1, 1}, MAX_TABLES));
+    }
+
+    @Test
+    void selectsAllTablesOfEqualSize() {
+        assertEquals(
+                6,
+                SsTableCompaction.countTablesToCompact(
+                        new long[] {1, 1, 1, 1, 1, 1, 900}, MAX_TABLES));
+    }
+
+    @Test
+    void doesNotSelectMuchLargerNeighbor() {
+        assertEquals(
+                3,
+                SsTableCompaction.countTablesToCompact(
+                        new long[] {1, 2, 3, 40, 500, 600, 700}, MAX_TABLES));
+    }
+
+    /** Each byte was written once by a flush; merges may write it some times more, not hundreds. */
+    @Test
+    void writeAmplificationIsLogarithmic() {
+        int flushes = 10_000;
+        List<Long> tables = new ArrayList<>();
+        long compactedBytes = 0;
+        for (int flush = 0; flush < flushes; flush++) {
+            tables.addFirst(1L);
+            int count =
+                    SsTableCompaction.countTablesToCompact(
+                            tables.stream().mapToLong(Long::longValue).toArray(), MAX_TABLES);
+            if (count == 0) continue;
+            List<Long> inputs = tables.subList(0, count);
+            long bytes = inputs.stream().mapToLong(Long::longValue).sum();
+            inputs.clear();
+            tables.addFirst(bytes);
+            compactedBytes += bytes;
+            assertTrue(tables.size() <= MAX_TABLES, tables::toString);
+        }
+        assertTrue(compactedBytes < 12L * flushes, compactedBytes + " written for " + flushes);
+    }
+}

@@ -1,0 +1,114 @@
+package io.quorate.backend.file.wal;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.fuzz.FuzzInputs;
+import io.quorate.fuzz.FuzzTarget;
+import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.tck.SimulatedDisk;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.zip.CRC32C;
+
+/** Fuzz target for the recovery of a WAL of two segments, with checksums recomputed. */
+class WalFuzzTest {
+    private static final Path DIRECTORY = Path.of("/log");
+    private static final int SEGMENT_BYTES = 512;
+
+    private final UnaryOperator<byte[]> corrupt = FuzzInputs.corrupt(validSegments());
+
+    @FuzzTarget(rejects = StorageException.CorruptionException.class, maxLength = 24)
+    void segments(byte[] input) throws IOException {
+        ByteBuffer bytes = ByteBuffer.wrap(corrupt.apply(input));
+        var disk = new SimulatedDisk();
+        for (int id = 1; id <= 2; id++) {
+            ByteBuffer segment = bytes.slice((id - 1) * SEGMENT_BYTES, SEGMENT_BYTES);
+            recomputeChecksums(segment);
+            Path path = DIRECTORY.resolve(WalSegment.fileName(id));
+            try (FileIo.Channel channel = disk.open(path, FileIo.Mode.CREATE_NEW)) {
+                channel.write(segment, 0);
+            }
+        }
+        LogIndex index = WalRecovery.recover(disk, DIRECTORY, null, 0).index();
+        List<WalEntryReader.EntryLocation> locations = new ArrayList<>();
+        for (long entryIndex = index.baseIndex() + 1;
+                entryIndex <= index.lastIndex();
+                entryIndex++) {
+            locations.add(WalEntryReader.EntryLocation.of(index, entryIndex, locations.size()));
+        }
+        WalEntryReader.read(locations, Arrays.asList(new LogEntry[locations.size()]));
+        if (input.length == 0) assertEquals(2, locations.size());
+    }
+
+    static List<byte[]> segmentsSeeds() {
+        return List.of(new byte[0]);
+    }
+
+    private static void recomputeChecksums(ByteBuffer segment) {
+        for (int offset = 0; offset + WalFormat.HEADER_BYTES <= SEGMENT_BYTES; ) {
+            int length = segment.getInt(offset);
+            if (length <= 0 || length > SEGMENT_BYTES - offset - WalFormat.HEADER_BYTES) return;
+            var crc = new CRC32C();
+            crc.update(ByteBuffer.allocate(8).putInt(offset).putInt(length).flip());
+            crc.update(segment.slice(offset + 8, WalFormat.HEADER_BYTES - 8 + length));
+            segment.putInt(offset + 4, (int) crc.getValue());
+            offset += (int) WalFormat.recordBytes(length);
+        }
+    }
+
+    private static byte[] validSegments() {
+        ByteBuffer both = ByteBuffer.allocate(2 * SEGMENT_BYTES);
+        ByteBuffer first = both.slice(0, SEGMENT_BYTES);
+        control(first, 1, 1, WalFormat.SEGMENT_HEADER, new long[11]);
+        control(first, 1, 2, WalFormat.IDENTITY, 7, 1);
+        control(first, 1, 3, WalFormat.RESET, 1, 1);
+        entry(first, 1, 4, 2);
+        entry(first, 1, 5, 3);
+        ByteBuffer second = both.slice(SEGMENT_BYTES, SEGMENT_BYTES);
+        control(
+                second,
+                2,
+                6,
+                WalFormat.SEGMENT_HEADER,
+                1,
+                first.position(),
+                3,
+                1,
+                7,
+                1,
+                1,
+                0,
+                1,
+                1,
+                1);
+        entry(second, 2, 7, 4);
+        control(second, 2, 8, WalFormat.HARD_STATE, 1, 1, 4);
+        control(second, 2, 9, WalFormat.BASE, 2, 1);
+        return both.array();
+    }
+
+    private static void control(
+            ByteBuffer buffer, long segment, long group, byte kind, long... values) {
+        WalFormat.putControl(
+                buffer,
+                buffer.position(),
+                segment,
+                WalFormat.groupField(group, true, true),
+                kind,
+                values);
+    }
+
+    private static void entry(ByteBuffer buffer, long segment, long group, long index) {
+        long groupField = WalFormat.groupField(group, true, true);
+        WalFormat.putEntry(
+                buffer, buffer.position(), segment, groupField, index, 1, 0, new byte[] {'x'});
+    }
+}

@@ -1,0 +1,140 @@
+package io.quorate.backend.file.wal;
+
+import static io.quorate.backend.file.FaultyBackends.intercept;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.backend.file.FileStorageProvider;
+import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.FormatMarker;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider.Part;
+import io.quorate.spi.storage.tck.SimulatedDisk;
+import io.quorate.spi.storage.tck.TestStorageEnv;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The head marker and the switch to a new segment. */
+class WalHeadMarkerTest {
+    private static final Path DIRECTORY = Path.of("/log");
+
+    private final SimulatedDisk disk = new SimulatedDisk();
+
+    @Test
+    void appendWithinASegmentNeedsOneFsync() {
+        try (RaftLog log = open(disk)) {
+            append(log, 10);
+            Path segment = DIRECTORY.resolve(WalSegment.fileName(1));
+            AtomicInteger fsyncs = new AtomicInteger();
+            disk.injectFaults((call, path) -> {
+                // The next segment is prepared on another thread.
+                boolean writer = Thread.currentThread().getName().equals("quorate-log-writer");
+                if (call.isSync() && (writer || path.equals(segment))) fsyncs.incrementAndGet();
+            });
+            for (int i = 0; i < 100; i++) append(log, 10);
+            assertEquals(100, fsyncs.get());
+        }
+    }
+
+    @Test
+    void formatOneLogGetsHeadMarkerOnNextAppend() throws IOException {
+        try (RaftLog log = open(disk)) {
+            append(log, 10);
+        }
+        for (Path file : disk.list(DIRECTORY)) if (WalSegment.parseId(file) == 0) disk.delete(file);
+        new FormatMarker("file", Part.LOG, 1).verifyOrCreate(disk, DIRECTORY);
+        try (RaftLog log = open(disk)) {
+            assertEquals(1, log.lastIndex());
+            append(log, 10);
+        }
+        disk.delete(DIRECTORY.resolve(WalSegment.fileName(1)));
+        String message =
+                assertThrows(StorageException.CorruptionException.class, () -> open(disk))
+                        .getMessage();
+        assertTrue(message.contains("the newest segment of the Raft log, is missing"), message);
+    }
+
+    /** An interrupted copy into a preallocated file leaves this. */
+    @Test
+    void syncedRecordsOverwrittenWithZerosAreCorruption() throws IOException {
+        try (RaftLog log = open(disk)) {
+            for (int i = 0; i < 5; i++) append(log, 10);
+        }
+        long synced = WalWatermark.read(disk, DIRECTORY, 1);
+        assertTrue(synced > WalFormat.SEGMENT_HEADER_BYTES);
+        Path segment = DIRECTORY.resolve(WalSegment.fileName(1));
+        for (long from = synced - 48; from >= 0; from -= 8) {
+            try (FileIo.Channel file = disk.open(segment, FileIo.Mode.READ_WRITE)) {
+                file.write(ByteBuffer.allocate((int) (synced - from)), from);
+            }
+            assertThrows(
+                    StorageException.CorruptionException.class, () -> open(disk), "from " + from);
+        }
+    }
+
+    /** On a copy-on-write file system, a write to a preallocated segment can fail partway. */
+    @Test
+    void appendAfterAFailedSegmentSwitchSurvivesARestart() {
+        AtomicBoolean full = new AtomicBoolean();
+        TestStorageEnv env =
+                TestStorageEnv.forDirectory(DIRECTORY).withFileIo(failingAfterWrites(full));
+        // Each large entry needs a segment. The failed one has the full size, so it is kept.
+        try (RaftLog log = new FileStorageProvider().openLog(env.with("segment-bytes", "64KiB"))) {
+            append(log, 40_000);
+            append(log, 40_000);
+            full.set(true);
+            Exception failed = assertThrows(CompletionException.class, () -> append(log, 40_000));
+            assertInstanceOf(StorageException.NoSpaceException.class, failed.getCause());
+            full.set(false);
+            append(log, 10);
+        }
+        try (RaftLog log = open(disk)) {
+            assertEquals(3, log.lastIndex());
+            assertEquals(10, log.read(3, 4, Long.MAX_VALUE).getFirst().data().length);
+        }
+    }
+
+    /** While {@code full} is set, a write stores its first bytes and then reports a full disk. */
+    private FileIo failingAfterWrites(AtomicBoolean full) {
+        return intercept(
+                FileIo.class,
+                disk,
+                "open",
+                (_, openArgs) -> {
+                    FileIo.Channel file = disk.open((Path) openArgs[0], (FileIo.Mode) openArgs[1]);
+                    return intercept(
+                            FileIo.Channel.class,
+                            file,
+                            "write",
+                            (_, writeArgs) -> {
+                                ByteBuffer bytes = (ByteBuffer) writeArgs[0];
+                                if (full.get()) bytes.limit(Math.min(bytes.limit(), 4096));
+                                file.write(bytes, (long) writeArgs[1]);
+                                if (full.get()) throw new FileIo.DiskFullException("full", null);
+                                return null;
+                            });
+                });
+    }
+
+    private static RaftLog open(FileIo io) {
+        return new FileStorageProvider()
+                .openLog(TestStorageEnv.forDirectory(DIRECTORY).withFileIo(io));
+    }
+
+    private static void append(RaftLog log, int bytes) {
+        log.append(List.of(new LogEntry(log.lastIndex() + 1, 1, 0, new byte[bytes])), null).join();
+    }
+}

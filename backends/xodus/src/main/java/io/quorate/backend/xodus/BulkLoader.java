@@ -1,0 +1,63 @@
+package io.quorate.backend.xodus;
+
+import io.quorate.spi.storage.LogPosition;
+
+import jetbrains.exodus.ByteIterable;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Fills a new environment with a whole state, by many transactions: one alone would have to fit
+ * into the heap. Used by one thread, which nobody interrupts.
+ */
+final class BulkLoader {
+    private static final long BATCH_BYTES = 2 << 20;
+    private static final int BATCH_ENTRIES = 5000;
+
+    private final XodusDatabase database;
+    private final List<Entry> batch = new ArrayList<>();
+    private long batchBytes;
+    private StateMetadata meta = StateMetadata.EMPTY;
+
+    private record Entry(ByteIterable key, byte[] value) {}
+
+    BulkLoader(XodusDatabase database) {
+        this.database = database;
+    }
+
+    XodusDatabase database() {
+        return database;
+    }
+
+    void put(ByteIterable key, byte[] value) {
+        batch.add(new Entry(key, value));
+        batchBytes += key.getLength() + value.length;
+        if (batchBytes >= BATCH_BYTES || batch.size() >= BATCH_ENTRIES) flush(LogPosition.NONE);
+    }
+
+    private void flush(LogPosition position) {
+        StateMetadata[] after = new StateMetadata[1];
+        database.update(transaction -> {
+            StateWriter writer = new StateWriter(database, transaction, meta);
+            for (Entry entry : batch) writer.put(entry.key, entry.value);
+            after[0] = writer.finish(position);
+        });
+        meta = after[0];
+        batch.clear();
+        batchBytes = 0;
+    }
+
+    /** Writes the rest and makes it all durable; nothing refers to it yet. */
+    StateMetadata finish(LogPosition position) {
+        flush(position);
+        database.sync();
+        return meta;
+    }
+
+    /** Forgets everything. */
+    void discard() {
+        database.close();
+        database.delete();
+    }
+}

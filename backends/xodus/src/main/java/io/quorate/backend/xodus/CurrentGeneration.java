@@ -1,0 +1,136 @@
+package io.quorate.backend.xodus;
+
+import io.quorate.spi.storage.DirectoryLock;
+import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.FormatMarker;
+import io.quorate.spi.storage.StorageEnv;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.zip.CRC32C;
+
+/**
+ * Which environment of a directory counts: the file {@code CURRENT} names it, and replacing that
+ * file is what makes an install or a defragmentation happen, at once and for good. What belongs to
+ * any other generation is a leftover.
+ */
+final class CurrentGeneration {
+    private static final String FILE_NAME = "CURRENT";
+    private static final int FILE_BYTES = 8 + 8 + 4;
+    private static final long MAGIC = 0x7175_6f72_786f_6447L;
+
+    /** Marks that an environment has before anything in it was acknowledged. */
+    private static final long CHECKPOINTS_AT_CREATION = 2;
+
+    private CurrentGeneration() {}
+
+    /**
+     * Opens the current environment of a directory, or makes the first, and tidies up. The stamp of
+     * a new directory is written last: where it exists, a missing {@code CURRENT} is corruption.
+     */
+    static XodusDatabase openCurrent(
+            StorageEnv env, StorageProvider.Part part, XodusSettings settings, FailureLatch failure)
+            throws IOException {
+        FileIo io = env.io();
+        Path directory = env.directory();
+        FormatMarker marker = new FormatMarker(XodusStorageProvider.NAME, part, 1);
+        boolean hasMarker = FormatMarker.find(io, directory).isPresent();
+        if (hasMarker) marker.verifyOrCreate(io, directory);
+        DirectoryLock.recover(io, directory);
+        if (io.exists(directory.resolve(FILE_NAME))) {
+            if (!hasMarker) marker.verifyOrCreate(io, directory);
+            long generation = read(io, directory);
+            deleteOtherGenerations(io, directory, generation);
+            return XodusDatabase.open(io, directory, generation, settings, failure);
+        }
+        if (hasMarker || holdsData(io, directory)) {
+            throw new StorageException.CorruptionException(
+                    directory.resolve(FILE_NAME)
+                            + " is missing; restore the member from its peers or from a backup",
+                    null);
+        }
+        // Data files go first, so that a crash never leaves one without its mark.
+        for (Path path : io.list(directory)) if (isDataFile(path)) io.delete(path);
+        io.syncDirectory(directory);
+        deleteOtherGenerations(io, directory, 0);
+        XodusDatabase first = XodusDatabase.create(io, directory, 1, settings, failure);
+        try {
+            write(io, directory, 1);
+            marker.verifyOrCreate(io, directory);
+            return first;
+        } catch (IOException | RuntimeException e) {
+            first.close();
+            throw e;
+        }
+    }
+
+    /** Makes another environment the current one, durable on return. */
+    static void write(FileIo io, Path directory, long generation) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES).putLong(MAGIC).putLong(generation);
+        bytes.putInt(crc(bytes.array())).rewind();
+        Path tempFile = directory.resolve(FILE_NAME + DirectoryLock.TEMP_SUFFIX);
+        if (io.exists(tempFile)) io.delete(tempFile);
+        try (FileIo.Channel channel = io.open(tempFile, FileIo.Mode.CREATE_NEW)) {
+            channel.write(bytes, 0);
+            channel.sync(true);
+        }
+        io.rename(tempFile, directory.resolve(FILE_NAME));
+        io.syncDirectory(directory);
+    }
+
+    private static long read(FileIo io, Path directory) throws IOException {
+        Path path = directory.resolve(FILE_NAME);
+        ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES);
+        try (FileIo.Channel channel = io.open(path, FileIo.Mode.READ)) {
+            while (bytes.hasRemaining() && channel.read(bytes, bytes.position()) > 0) continue;
+        }
+        boolean valid =
+                !bytes.hasRemaining()
+                        && bytes.getLong(0) == MAGIC
+                        && bytes.getInt(16) == crc(bytes.array());
+        if (!valid) {
+            throw new StorageException.CorruptionException(
+                    path + " is damaged; restore the member from its peers or from a backup", null);
+        }
+        return bytes.getLong(8);
+    }
+
+    private static int crc(byte[] bytes) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, 0, 16);
+        return (int) crc.getValue();
+    }
+
+    /** Returns whether a directory holds more than a crash during its creation can leave. */
+    private static boolean holdsData(FileIo io, Path directory) throws IOException {
+        long checkpoints = 0;
+        boolean dataFiles = false;
+        for (Path path : io.list(directory)) {
+            dataFiles |= isDataFile(path);
+            if (!path.getFileName().toString().endsWith(".mark")) continue;
+            try (FileIo.Channel channel = io.open(path, FileIo.Mode.READ)) {
+                checkpoints = Math.max(checkpoints, Checkpoint.read(channel, path).sequence());
+            } catch (StorageException.CorruptionException e) {
+                // Cut short in its first write, which precedes all data files.
+            }
+        }
+        return checkpoints > CHECKPOINTS_AT_CREATION || checkpoints == 0 && dataFiles;
+    }
+
+    private static boolean isDataFile(Path path) {
+        return path.getFileName().toString().endsWith(".xd");
+    }
+
+    private static void deleteOtherGenerations(FileIo io, Path directory, long generation)
+            throws IOException {
+        String currentPrefix = XodusDatabase.prefix(generation);
+        for (Path path : io.list(directory)) {
+            String name = path.getFileName().toString();
+            boolean isEnvironmentFile = name.endsWith(".xd") || name.endsWith(".mark");
+            if (isEnvironmentFile && !name.startsWith(currentPrefix)) io.delete(path);
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package io.quorate.backend.xodus;
+
+import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogIdentity;
+
+import java.util.List;
+
+/**
+ * What a log holds after a unit, without the payloads. Immutable.
+ *
+ * @param identity null when none was given
+ */
+record LogMetadata(
+        long baseIndex,
+        long baseTerm,
+        long lastIndex,
+        TermRuns terms,
+        HardState hardState,
+        LogIdentity identity) {
+    static final LogMetadata EMPTY =
+            new LogMetadata(0, 0, 0, TermRuns.EMPTY, HardState.EMPTY, null);
+
+    LogMetadata append(List<LogEntry> entries, HardState state) {
+        TermRuns newTerms = terms;
+        for (LogEntry entry : entries) newTerms = newTerms.with(entry.index(), entry.term());
+        return new LogMetadata(
+                baseIndex,
+                baseTerm,
+                entries.isEmpty() ? lastIndex : entries.getLast().index(),
+                newTerms,
+                state == null ? hardState : state,
+                identity);
+    }
+
+    /** An index at or below the base changes nothing. */
+    LogMetadata compact(long index, long term) {
+        if (index <= baseIndex) return this;
+        return new LogMetadata(
+                index, term, lastIndex, terms.truncatePrefix(index + 1), hardState, identity);
+    }
+
+    LogMetadata reset(long index, long term) {
+        long commit = Math.max(hardState.commit(), index);
+        HardState state = new HardState(hardState.term(), hardState.vote(), commit);
+        return new LogMetadata(index, term, index, TermRuns.EMPTY, state, identity);
+    }
+
+    LogMetadata initialize(LogIdentity newIdentity) {
+        return new LogMetadata(baseIndex, baseTerm, lastIndex, terms, hardState, newIdentity);
+    }
+
+    long term(long index) {
+        return index == baseIndex ? baseTerm : terms.termAt(index);
+    }
+}

@@ -1,0 +1,152 @@
+package io.quorate.backend.xodus;
+
+import static io.quorate.backend.xodus.XodusDatabase.bytes;
+import static io.quorate.backend.xodus.XodusDatabase.iterable;
+
+import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.StorageException;
+
+import jetbrains.exodus.ByteIterable;
+import jetbrains.exodus.env.Cursor;
+import jetbrains.exodus.env.Transaction;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * A log as rows of an environment: an entry under its index, and base, hard state and identity in
+ * the store {@code meta}.
+ */
+final class LogRecords {
+    private static final ByteIterable BASE = iterable(new byte[] {2});
+    private static final ByteIterable HARD_STATE = iterable(new byte[] {3});
+    private static final ByteIterable IDENTITY = iterable(new byte[] {4});
+
+    /** Term and type before the payload. */
+    private static final int HEADER_BYTES = 8 + 1;
+
+    private LogRecords() {}
+
+    private static ByteIterable key(long index) {
+        return iterable(ByteBuffer.allocate(8).putLong(index).array());
+    }
+
+    static void put(XodusDatabase database, Transaction transaction, LogEntry entry) {
+        byte[] record = new byte[HEADER_BYTES + entry.data().length];
+        ByteBuffer.wrap(record).putLong(entry.term()).put((byte) entry.type());
+        System.arraycopy(entry.data(), 0, record, HEADER_BYTES, entry.data().length);
+        ByteIterable stored = database.values().encode(transaction, record, entry.index());
+        database.data().put(transaction, key(entry.index()), stored);
+    }
+
+    static void delete(XodusDatabase database, Transaction transaction, long from, long to) {
+        for (long index = from; index <= to; index++) {
+            ByteIterable old = database.data().get(transaction, key(index));
+            if (old == null) continue;
+            database.values().deleteChunks(transaction, old);
+            database.data().delete(transaction, key(index));
+        }
+    }
+
+    static LogEntry read(XodusDatabase database, Transaction transaction, long index) {
+        ByteIterable stored = database.data().get(transaction, key(index));
+        if (stored == null) {
+            throw new StorageException.CorruptionException("entry " + index + " is missing", null);
+        }
+        byte[] record = database.values().decode(transaction, stored);
+        ByteBuffer header = ByteBuffer.wrap(record);
+        return new LogEntry(
+                index,
+                header.getLong(),
+                header.get() & 0xff,
+                Arrays.copyOfRange(record, HEADER_BYTES, record.length));
+    }
+
+    static void putBase(XodusDatabase database, Transaction transaction, long index, long term) {
+        put(database, transaction, BASE, index, term);
+    }
+
+    static void putHardState(XodusDatabase database, Transaction transaction, HardState state) {
+        put(database, transaction, HARD_STATE, state.term(), state.vote(), state.commit());
+    }
+
+    static void putIdentity(XodusDatabase database, Transaction transaction, LogIdentity identity) {
+        put(database, transaction, IDENTITY, identity.clusterId(), identity.memberId());
+    }
+
+    private static void put(
+            XodusDatabase database, Transaction transaction, ByteIterable key, long... fields) {
+        ByteBuffer value = ByteBuffer.allocate(8 * fields.length);
+        for (long field : fields) value.putLong(field);
+        database.meta().put(transaction, key, iterable(value.array()));
+    }
+
+    private static ByteBuffer get(
+            XodusDatabase database, Transaction transaction, ByteIterable key) {
+        ByteIterable value = database.meta().get(transaction, key);
+        return value == null ? null : ByteBuffer.wrap(bytes(value));
+    }
+
+    /** The log as the environment has it. */
+    static LogMetadata load(XodusDatabase database, Transaction transaction) {
+        ByteBuffer base = get(database, transaction, BASE);
+        ByteBuffer state = get(database, transaction, HARD_STATE);
+        ByteBuffer identity = get(database, transaction, IDENTITY);
+        LogMetadata metadata =
+                new LogMetadata(
+                        base == null ? 0 : base.getLong(),
+                        base == null ? 0 : base.getLong(),
+                        base == null ? 0 : base.getLong(0),
+                        TermRuns.EMPTY,
+                        state == null
+                                ? HardState.EMPTY
+                                : new HardState(state.getLong(), state.getLong(), state.getLong()),
+                        identity == null
+                                ? null
+                                : new LogIdentity(identity.getLong(), identity.getLong()));
+        return withTerms(database, transaction, metadata);
+    }
+
+    private static LogMetadata withTerms(
+            XodusDatabase database, Transaction transaction, LogMetadata metadata) {
+        TermRuns terms = TermRuns.EMPTY;
+        long last = metadata.baseIndex();
+        try (Cursor cursor = database.data().openCursor(transaction)) {
+            while (cursor.getNext()) {
+                long index = ByteBuffer.wrap(bytes(cursor.getKey())).getLong();
+                if (index != last + 1) {
+                    throw new StorageException.CorruptionException(
+                            "entry " + index + " follows entry " + last, null);
+                }
+                last = index;
+                byte[] prefix = database.values().prefix(transaction, cursor.getValue(), 8);
+                terms = terms.with(index, ByteBuffer.wrap(prefix).getLong());
+            }
+        }
+        return new LogMetadata(
+                metadata.baseIndex(),
+                metadata.baseTerm(),
+                last,
+                terms,
+                metadata.hardState(),
+                metadata.identity());
+    }
+
+    /** Entries [from, toExclusive) up to {@code maxBytes} of payload, at least one. */
+    static List<LogEntry> read(
+            XodusDatabase database, Transaction transaction, long from, long to, long maxBytes) {
+        List<LogEntry> entries = new ArrayList<>();
+        long totalBytes = 0;
+        for (long index = from; index < to; index++) {
+            LogEntry entry = read(database, transaction, index);
+            totalBytes += entry.data().length;
+            if (totalBytes > maxBytes && !entries.isEmpty()) break;
+            entries.add(entry);
+        }
+        return entries;
+    }
+}

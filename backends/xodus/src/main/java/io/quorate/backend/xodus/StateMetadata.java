@@ -1,0 +1,40 @@
+package io.quorate.backend.xodus;
+
+import static io.quorate.backend.xodus.XodusDatabase.bytes;
+import static io.quorate.backend.xodus.XodusDatabase.iterable;
+
+import io.quorate.spi.storage.LogPosition;
+
+import jetbrains.exodus.ByteIterable;
+import jetbrains.exodus.env.Transaction;
+
+import java.nio.ByteBuffer;
+
+/**
+ * What is committed together with each batch.
+ *
+ * @param applied the batch's position
+ * @param liveBytes length of all keys and values
+ * @param nextBlobId name of the next long value
+ */
+record StateMetadata(LogPosition applied, long liveBytes, long nextBlobId) {
+    static final StateMetadata EMPTY = new StateMetadata(LogPosition.NONE, 0, 1);
+    private static final ByteIterable KEY = iterable(new byte[] {1});
+
+    static StateMetadata read(XodusDatabase database, Transaction transaction) {
+        ByteIterable stored = database.meta().get(transaction, KEY);
+        if (stored == null) return EMPTY;
+        ByteBuffer value = ByteBuffer.wrap(bytes(stored));
+        LogPosition applied = new LogPosition(value.getLong(), value.getLong());
+        return new StateMetadata(applied, value.getLong(), value.getLong());
+    }
+
+    void write(XodusDatabase database, Transaction transaction) {
+        ByteBuffer value = ByteBuffer.allocate(32);
+        value.putLong(applied.index())
+                .putLong(applied.term())
+                .putLong(liveBytes)
+                .putLong(nextBlobId);
+        database.meta().put(transaction, KEY, iterable(value.array()));
+    }
+}

@@ -1,0 +1,164 @@
+package io.quorate.backend.xodus;
+
+import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StorageException;
+
+import jetbrains.exodus.ByteIterable;
+import jetbrains.exodus.env.Transaction;
+
+import java.util.Arrays;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** A snapshot of the state, for this view alone until it closes. */
+final class XodusReadView implements ReadView {
+    private final ReadSnapshot snapshot;
+    private final BooleanSupplier storeClosed;
+    private final Consumer<ReadSnapshot> onClose;
+    private boolean closed; // guarded by this
+
+    XodusReadView(
+            ReadSnapshot snapshot, BooleanSupplier storeClosed, Consumer<ReadSnapshot> onClose) {
+        this.snapshot = snapshot;
+        this.storeClosed = storeClosed;
+        this.onClose = onClose;
+    }
+
+    @Override
+    public LogPosition applied() {
+        return snapshot.applied();
+    }
+
+    @Override
+    public byte[] get(Keyspace keyspace, byte[] key) {
+        return read(() -> {
+            ByteIterable stored =
+                    database().data().get(transaction(), StateWriter.key(keyspace, key));
+            return stored == null ? null : decode(stored);
+        });
+    }
+
+    private XodusDatabase database() {
+        return snapshot.database();
+    }
+
+    private Transaction transaction() {
+        return snapshot.transaction();
+    }
+
+    private byte[] decode(ByteIterable stored) {
+        return database().values().decode(transaction(), stored);
+    }
+
+    /**
+     * One thread at a time: a tree of Xodus reads its pages through one iterator. What Xodus throws
+     * when it is closed under a reader is not damage.
+     */
+    private synchronized <T> T read(Supplier<T> call) {
+        if (closed || storeClosed.getAsBoolean()) {
+            throw new StorageException.ClosedException("read view");
+        }
+        try {
+            return XodusDatabase.callXodus(call);
+        } catch (StorageException e) {
+            if (storeClosed.getAsBoolean()) throw new StorageException.ClosedException("read view");
+            throw database().onReadFailure(e);
+        }
+    }
+
+    @Override
+    public Cursor cursor(Keyspace keyspace, byte[] from, byte[] toExclusive, boolean descending) {
+        return read(() -> new XodusCursor(keyspace, from, toExclusive, descending));
+    }
+
+    /** Waits for a read under way in another thread. */
+    @Override
+    public synchronized void close() {
+        if (closed) return;
+        closed = true;
+        onClose.accept(snapshot);
+    }
+
+    private final class XodusCursor implements Cursor {
+        private final jetbrains.exodus.env.Cursor cursor;
+        private final byte[] from; // with the keyspace before it
+        private final byte[] toExclusive; // likewise; null behind the last keyspace
+        private final boolean descending;
+        private boolean started;
+        private byte[] key;
+        private byte[] value; // null until asked for
+
+        XodusCursor(Keyspace keyspace, byte[] from, byte[] toExclusive, boolean descending) {
+            this.descending = descending;
+            byte id = (byte) keyspace.id();
+            this.from = from == null ? new byte[] {id} : prefixed(id, from);
+            byte[] end = keyspace.id() == 255 ? null : new byte[] {(byte) (id + 1)};
+            this.toExclusive = toExclusive == null ? end : prefixed(id, toExclusive);
+            cursor = database().data().openCursor(transaction());
+        }
+
+        private static byte[] prefixed(byte id, byte[] key) {
+            byte[] stored = new byte[1 + key.length];
+            stored[0] = id;
+            System.arraycopy(key, 0, stored, 1, key.length);
+            return stored;
+        }
+
+        @Override
+        public boolean next() {
+            value = null;
+            key = read(this::nextKey);
+            return key != null;
+        }
+
+        /** The next key without its keyspace, or null. */
+        private byte[] nextKey() {
+            boolean found = started ? advance() : seekFirst();
+            started = true;
+            if (!found) return null;
+            byte[] stored = XodusDatabase.bytes(cursor.getKey());
+            boolean inRange =
+                    Arrays.compareUnsigned(stored, from) >= 0
+                            && (toExclusive == null
+                                    || Arrays.compareUnsigned(stored, toExclusive) < 0);
+            return inRange ? Arrays.copyOfRange(stored, 1, stored.length) : null;
+        }
+
+        private boolean advance() {
+            if (key == null) return false;
+            return descending ? cursor.getPrev() : cursor.getNext();
+        }
+
+        private boolean seekFirst() {
+            if (!descending) return cursor.getSearchKeyRange(XodusDatabase.iterable(from)) != null;
+            boolean hasKeyAfterRange =
+                    toExclusive != null
+                            && cursor.getSearchKeyRange(XodusDatabase.iterable(toExclusive))
+                                    != null;
+            return hasKeyAfterRange ? cursor.getPrev() : cursor.getLast();
+        }
+
+        @Override
+        public byte[] key() {
+            return key;
+        }
+
+        @Override
+        public byte[] value() {
+            if (value == null && key != null) value = read(() -> decode(cursor.getValue()));
+            return value;
+        }
+
+        @Override
+        public void close() {
+            synchronized (XodusReadView.this) {
+                // Behind the end of the view, its trees are another one's.
+                if (!closed) cursor.close();
+            }
+        }
+    }
+}

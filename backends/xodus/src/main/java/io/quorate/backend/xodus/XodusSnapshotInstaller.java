@@ -1,0 +1,115 @@
+package io.quorate.backend.xodus;
+
+import io.quorate.spi.storage.IoThread;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StorageException;
+
+import jetbrains.exodus.ByteIterable;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * A new state on its way into an environment of its own, written by a thread that nobody
+ * interrupts. Leftovers of a crash are removed at open.
+ */
+final class XodusSnapshotInstaller implements SnapshotInstaller {
+    private static final long BATCH_BYTES = 256 << 10;
+    private static final int BATCH_ENTRIES = 1000;
+
+    private final XodusStateStore store;
+    private final LogPosition position;
+    private final IoThread thread = new IoThread("quorate-state-install");
+    private BulkLoader loader; // null until something is fed or committed
+    private StateMetadata preparedMetadata; // null until all is written
+    private List<Entry> pending = new ArrayList<>();
+    private long pendingBytes;
+    private int lastId = -1;
+    private byte[] lastKey;
+    private boolean closed;
+
+    private record Entry(ByteIterable key, byte[] value) {}
+
+    XodusSnapshotInstaller(XodusStateStore store, LogPosition position) {
+        this.store = store;
+        this.position = position;
+    }
+
+    @Override
+    public synchronized void put(Keyspace keyspace, byte[] key, byte[] value) {
+        requireOpen();
+        if (preparedMetadata != null) {
+            throw new IllegalStateException("the new state is prepared; commit it");
+        }
+        requireAscending(keyspace.id(), key);
+        pending.add(new Entry(StateWriter.key(keyspace, key), value));
+        pendingBytes += key.length + value.length;
+        if (pendingBytes >= BATCH_BYTES || pending.size() >= BATCH_ENTRIES) {
+            thread.call(this::write);
+        }
+    }
+
+    private Void write() {
+        if (loader == null) loader = new BulkLoader(store.createDatabase());
+        for (Entry entry : pending) loader.put(entry.key, entry.value);
+        pending = new ArrayList<>();
+        pendingBytes = 0;
+        return null;
+    }
+
+    @Override
+    public synchronized void prepare() {
+        requireOpen();
+        if (preparedMetadata != null) return;
+        preparedMetadata =
+                thread.call(() -> {
+                    write();
+                    return loader.finish(position);
+                });
+    }
+
+    @Override
+    public synchronized void commit() {
+        prepare();
+        store.replace(loader.database(), preparedMetadata);
+        loader = null;
+        markClosed();
+    }
+
+    @Override
+    public synchronized void close() {
+        if (closed) return;
+        BulkLoader abandoned = loader;
+        loader = null;
+        try {
+            if (abandoned != null) {
+                thread.call(() -> {
+                    abandoned.discard();
+                    return null;
+                });
+            }
+        } finally {
+            markClosed();
+        }
+    }
+
+    private void markClosed() {
+        closed = true;
+        thread.shutdown();
+        store.endInstall();
+    }
+
+    private void requireOpen() {
+        if (closed) throw new StorageException.ClosedException("install");
+    }
+
+    private void requireAscending(int id, byte[] key) {
+        boolean ascends = id > lastId || id == lastId && Arrays.compareUnsigned(key, lastKey) > 0;
+        if (!ascends) throw new IllegalArgumentException("install feed is not ascending");
+        lastId = id;
+        lastKey = key;
+    }
+}

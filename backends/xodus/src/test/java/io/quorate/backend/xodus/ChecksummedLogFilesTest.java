@@ -1,0 +1,59 @@
+package io.quorate.backend.xodus;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.quorate.spi.storage.tck.SimulatedDisk;
+import io.quorate.spi.storage.tck.TestStorageEnv;
+
+import jetbrains.exodus.io.RemoveBlockType;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+
+/** The garbage collector of Xodus runs concurrently with an fsync. */
+class ChecksummedLogFilesTest {
+    private static final Path DIRECTORY = Path.of("/state");
+    private static final int FILE_BYTES = 64 << 10;
+
+    private final SimulatedDisk disk = new SimulatedDisk();
+    private final FailureLatch failure = new FailureLatch(TestStorageEnv.forDirectory(DIRECTORY));
+
+    @Test
+    void fileRemovedAfterCaptureIsKeptUntilNextCheckpoint() throws IOException {
+        XodusSettings settings = new XodusSettings(FILE_BYTES, 1024, 1 << 20);
+        ChecksummedLogFiles files =
+                ChecksummedLogFiles.create(disk, DIRECTORY, "a", settings, failure);
+        files.openOrCreateBlock(0, 0);
+        files.write(new byte[FILE_BYTES], 0, FILE_BYTES);
+        files.close();
+        files.openOrCreateBlock(FILE_BYTES, 0);
+        files.write(new byte[10], 0, 10);
+        files.makeDurable(files::sync);
+
+        files.makeDurable(() -> {
+            files.sync();
+            // The collector moves the live rows of the first file, behind the captured mark.
+            files.write(new byte[10], 0, 10);
+            files.removeBlock(0, RemoveBlockType.Delete);
+        });
+        assertEquals(List.of(0L, (long) FILE_BYTES), addresses(disk.copy()));
+
+        files.makeDurable(files::sync);
+        assertFalse(files.hasGarbage());
+        assertEquals(List.of((long) FILE_BYTES), addresses(disk.crash(new Random(1))));
+    }
+
+    private List<Long> addresses(SimulatedDisk restarted) throws IOException {
+        List<Long> addresses = new ArrayList<>();
+        ChecksummedLogFiles.open(restarted, DIRECTORY, "a", failure)
+                .getBlocks()
+                .forEach(block -> addresses.add(block.getAddress()));
+        return addresses;
+    }
+}

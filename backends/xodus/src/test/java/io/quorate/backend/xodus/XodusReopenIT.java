@@ -1,0 +1,23 @@
+package io.quorate.backend.xodus;
+
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.tck.ReopenContract;
+
+import java.util.Map;
+
+class XodusReopenIT extends ReopenContract {
+    @Override
+    protected StorageProvider provider() {
+        return new XodusStorageProvider();
+    }
+
+    @Override
+    protected Map<String, String> smallLogSettings() {
+        return Map.of("file-bytes", "64KiB", "page-bytes", "1KiB", "cache-bytes", "256KiB");
+    }
+
+    @Override
+    protected Map<String, String> smallStateSettings() {
+        return Map.of("file-bytes", "64KiB", "page-bytes", "1KiB", "cache-bytes", "256KiB");
+    }
+}

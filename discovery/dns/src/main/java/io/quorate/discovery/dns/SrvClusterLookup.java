@@ -1,0 +1,126 @@
+package io.quorate.discovery.dns;
+
+import static java.lang.System.Logger.Level.INFO;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.dns.DnsException;
+import io.quorate.api.dns.DnsResolver;
+import io.quorate.api.dns.SrvRecord;
+import io.quorate.spi.discovery.DiscoveryEnv;
+import io.quorate.spi.discovery.DiscoveryException;
+import io.quorate.spi.discovery.InitialCluster;
+
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Members as SRV records name them. Records have no names of members, so these are numbered by
+ * their URLs, which is the same for all who ask, in whatever order DNS answers.
+ */
+final class SrvClusterLookup {
+    private static final System.Logger LOG = System.getLogger("io.quorate.discovery.dns");
+    private static final String SERVICE = "etcd-server";
+
+    private final DnsResolver resolver;
+    private final String domain;
+    private final String clusterName;
+
+    /**
+     * @param clusterName name of one among several clusters of the domain; may be empty
+     */
+    SrvClusterLookup(DnsResolver resolver, String domain, String clusterName) {
+        this.resolver = resolver;
+        this.domain = domain;
+        this.clusterName = clusterName;
+    }
+
+    /**
+     * All that the records name, be their hosts known or not: a member that left one out would
+     * found another cluster than the others.
+     *
+     * @throws DnsException when DNS cannot say who founds the cluster, or which of them asks
+     */
+    InitialCluster resolve(DiscoveryEnv env) throws DnsException {
+        SortedMap<String, SrvRecord> byUrl = new TreeMap<>();
+        for (SrvRecord target : targets()) byUrl.put(url(target), target);
+        SortedMap<String, List<String>> members = new TreeMap<>();
+        String localUrl = findLocalUrl(env, byUrl);
+        String localName = "";
+        for (String url : byUrl.keySet()) {
+            String name = String.valueOf(members.size());
+            if (url.equals(localUrl)) localName = name;
+            members.put(name, List.of(url));
+            LOG.log(INFO, "got bootstrap from DNS for etcd-server", Map.of("node", url));
+        }
+        return new InitialCluster(members, env.token(), localName);
+    }
+
+    /** Of both kinds; one that there is no record of may be missing. */
+    private List<SrvRecord> targets() throws DnsException {
+        List<SrvRecord> targets = new ArrayList<>();
+        List<DnsException> notFound = new ArrayList<>();
+        for (boolean secure : new boolean[] {true, false}) {
+            try {
+                targets.addAll(resolver.lookupServices(secure, SERVICE, clusterName, domain));
+            } catch (DnsException e) {
+                if (e.isTemporary()) throw e;
+                notFound.add(e);
+            }
+        }
+        if (notFound.size() == 2) {
+            throw DnsException.combine(notFound.getFirst(), notFound.getLast());
+        }
+        return targets;
+    }
+
+    private static String url(SrvRecord target) {
+        return target.scheme() + "://" + target.hostName() + ":" + target.port();
+    }
+
+    /** The URL in the records that leads to the member that asks (DN-04). */
+    private String findLocalUrl(DiscoveryEnv env, SortedMap<String, SrvRecord> byUrl)
+            throws DnsException {
+        String advertised = env.peerUrls().getFirst();
+        if (byUrl.containsKey(advertised)) return advertised;
+        MemberUrl advertisedUrl = MemberUrl.parse(advertised);
+        Set<InetAddress> addresses = addresses(advertisedUrl.asciiHost());
+        List<String> matches = new ArrayList<>();
+        DnsException lookupFailure = null;
+        for (Map.Entry<String, SrvRecord> entry : byUrl.entrySet()) {
+            SrvRecord target = entry.getValue();
+            if (target.port() != advertisedUrl.port()) continue;
+            try {
+                boolean isLocal =
+                        addresses(target.hostName()).stream().anyMatch(addresses::contains);
+                if (isLocal) matches.add(entry.getKey());
+            } catch (DnsException e) {
+                lookupFailure = e;
+            }
+        }
+        if (matches.size() == 1) return requireSameScheme(advertisedUrl, matches.getFirst());
+        if (matches.isEmpty() && lookupFailure != null) throw lookupFailure;
+        throw new DiscoveryException(
+                matches.isEmpty()
+                        ? "cannot find local etcd member \"%s\" in SRV records; none of %s leads to %s"
+                                .formatted(env.name(), byUrl.keySet(), advertised)
+                        : "the SRV records %s all lead to %s; leave one of them"
+                                .formatted(matches, advertised));
+    }
+
+    private Set<InetAddress> addresses(String host) throws DnsException {
+        return new HashSet<>(resolver.lookupAddresses(host));
+    }
+
+    private String requireSameScheme(MemberUrl advertisedUrl, String found) {
+        if (found.startsWith(advertisedUrl.scheme() + "://")) return found;
+        throw new DiscoveryException(
+                "bootstrap at %s from DNS for %s has scheme mismatch with expected peer %s"
+                        .formatted(found, domain, advertisedUrl));
+    }
+}

@@ -1,0 +1,243 @@
+package io.quorate.discovery.token;
+
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.JsonReader;
+import io.quorate.api.http.client.HttpClient;
+import io.quorate.api.http.client.HttpUrl;
+import io.quorate.api.http.client.Request;
+import io.quorate.api.http.client.Response;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.SocketTimeoutException;
+import java.net.URLEncoder;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * A directory of the v2 API as a registry: {@code _config/size} and a key for each member (DS-01,
+ * DS-02).
+ */
+final class V2DiscoveryRegistry implements DiscoveryRegistry {
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+
+    private static final String FORM = "application/x-www-form-urlencoded";
+    private static final Set<Integer> REDIRECT_STATUSES = Set.of(301, 302, 307, 308);
+    private static final int MAX_REDIRECTS = 10;
+
+    private static final int KEY_NOT_FOUND = 100;
+    private static final int NODE_EXISTS = 105;
+
+    private final HttpClient client;
+    private final String directory;
+    private final HttpUrl location;
+    private final Duration longPollTimeout;
+
+    /**
+     * @param longPollTimeout for a change, after which the service is asked anew
+     */
+    V2DiscoveryRegistry(HttpClient client, String url, Duration longPollTimeout) {
+        this.longPollTimeout = longPollTimeout;
+        this.client = client;
+        this.directory = url.endsWith("/") ? url.substring(0, url.length() - 1) : url;
+        this.location = HttpUrl.parse(url);
+    }
+
+    /**
+     * What the service has said.
+     *
+     * @param errorCode etcd's code; 0 for none
+     * @param node that was asked for; empty with an error
+     * @param index of the last change that it knows
+     */
+    record KeysResponse(int errorCode, Map<?, ?> node, long index) {
+        KeysResponse {
+            if (node == null) throw new IllegalArgumentException("an answer without a node");
+            if (node.get("nodes") instanceof List<?> all
+                    && !all.stream().allMatch(Map.class::isInstance)) {
+                throw new IllegalArgumentException("a node is not a JSON object");
+            }
+        }
+    }
+
+    /**
+     * A key.
+     *
+     * @param createdIndex the index of the change that made it
+     */
+    record Node(String name, String value, long createdIndex) {}
+
+    @Override
+    public State read() throws UnavailableException, InterruptedException {
+        KeysResponse size = request("/_config/size", "");
+        if (size.errorCode == KEY_NOT_FOUND) {
+            return new State(Optional.empty(), List.of(), size.index);
+        }
+        KeysResponse directoryResponse = request("", "");
+        if (directoryResponse.errorCode == KEY_NOT_FOUND) {
+            throw DiscoverySession.joinFailure(
+                    "token not found", "make another one: " + setSizeCommand());
+        }
+        List<Entry> members =
+                nodes(directoryResponse.node).stream()
+                        .sorted(Comparator.comparingLong(Node::createdIndex))
+                        .map(node -> new Entry(node.name, node.value))
+                        .toList();
+        return new State(
+                Optional.of(node(size.node).value.strip()), members, directoryResponse.index);
+    }
+
+    @Override
+    public void register(Entry member) throws UnavailableException, InterruptedException {
+        String form = "value=" + URLEncoder.encode(member.value(), StandardCharsets.UTF_8);
+        KeysResponse response = request("/" + member.id() + "?prevExist=false", form);
+        if (response.errorCode != NODE_EXISTS) return;
+        // An earlier attempt of this member has come through, or its addresses are taken.
+        KeysResponse existing = request("/" + member.id(), "");
+        if (existing.errorCode == 0 && node(existing.node).value.equals(member.value())) return;
+        throw DiscoverySession.joinFailure(
+                "found duplicate id",
+                "another member has registered with the same --initial-advertise-peer-urls, "
+                        + member.value());
+    }
+
+    @Override
+    public void awaitChange(long revision) throws UnavailableException, InterruptedException {
+        String query = "?recursive=true&wait=true&waitIndex=" + (revision + 1);
+        try {
+            send(query, "", longPollTimeout);
+        } catch (SocketTimeoutException e) {
+            // Nothing has changed, or nobody is there: the next question will tell.
+        } catch (IOException e) {
+            throw unavailable(e);
+        }
+    }
+
+    /** Sends a request below the directory; a non-empty form makes it a PUT. Follows redirects. */
+    private Response send(String path, String form, Duration timeout)
+            throws IOException, InterruptedException {
+        HttpUrl url = new HttpUrl(location.origin(), location.resolve(path));
+        for (int redirects = 0; ; redirects++) {
+            String target = url.target().startsWith("/") ? url.target() : "/" + url.target();
+            Request request = Request.of(form.isEmpty() ? "GET" : "PUT", target, timeout);
+            if (!form.isEmpty()) {
+                request = request.withBody(FORM, form.getBytes(StandardCharsets.UTF_8));
+            }
+            Response response;
+            try {
+                response = client.send(url.origin(), request);
+            } catch (IOException e) {
+                if (Thread.interrupted()) throw new InterruptedException();
+                throw e;
+            }
+            Optional<String> next = response.header("Location");
+            if (!REDIRECT_STATUSES.contains(response.status()) || next.isEmpty()) return response;
+            if (redirects == MAX_REDIRECTS) throw new IOException("too many redirects");
+            url = redirect(url, next.get());
+        }
+    }
+
+    /** Resolves a {@code Location} header that is an absolute URL or an absolute path. */
+    private static HttpUrl redirect(HttpUrl from, String location) throws IOException {
+        try {
+            HttpUrl to =
+                    HttpUrl.parse(location.startsWith("/") ? from.origin() + location : location);
+            boolean losesTls = from.origin().isSecure() && !to.origin().isSecure();
+            if (!losesTls && !to.origin().isUnixSocket()) return to;
+        } catch (InvalidValueException e) {
+            // Reported below.
+        }
+        throw new IOException("cannot follow the redirect to " + location);
+    }
+
+    private KeysResponse request(String path, String form)
+            throws UnavailableException, InterruptedException {
+        Response response;
+        try {
+            response = send(path, form, REQUEST_TIMEOUT);
+        } catch (IOException e) {
+            throw unavailable(e);
+        }
+        if (response.status() >= 500) {
+            throw new UnavailableException("the service answers with " + response.status(), null);
+        }
+        return parseResponse(response.status(), response.header("X-Etcd-Index"), response.text());
+    }
+
+    private UnavailableException unavailable(IOException e) {
+        if (e instanceof ConnectException || e instanceof UnknownHostException) {
+            return new UnavailableException(
+                    "cannot connect to "
+                            + location.origin().hostPort()
+                            + ", or to the proxy before it",
+                    e);
+        }
+        String reason = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
+        return new UnavailableException(reason, e);
+    }
+
+    KeysResponse parseResponse(int status, Optional<String> indexHeader, String body) {
+        try {
+            if (!(JsonReader.parse(body) instanceof Map<?, ?> fields)) {
+                throw new IllegalArgumentException("the response is not a JSON object");
+            }
+            long index =
+                    indexHeader.map(Long::parseLong).orElseGet(() -> number(fields.get("index")));
+            int error = (int) number(fields.get("errorCode"));
+            if (error == 0) return new KeysResponse(error, (Map<?, ?>) fields.get("node"), index);
+            if (error == KEY_NOT_FOUND || error == NODE_EXISTS) {
+                return new KeysResponse(error, Map.of(), index);
+            }
+            throw DiscoverySession.joinFailure(
+                    fields.get("message") + " (" + fields.get("cause") + ")",
+                    "look at what " + directory + " is and who may write there");
+        } catch (ClassCastException | IllegalArgumentException e) {
+            throw DiscoverySession.joinFailure(
+                    "bad discovery endpoint",
+                    "%s answers with %d and no keys of etcd's v2 API; look at --discovery"
+                            .formatted(directory, status));
+        }
+    }
+
+    /** Those of a directory, without the hidden ones. */
+    static List<Node> nodes(Map<?, ?> directory) {
+        List<Node> nodes = new ArrayList<>();
+        if (directory.get("nodes") instanceof List<?> all) {
+            for (Object element : all) {
+                Node node = node((Map<?, ?>) element);
+                if (!node.name.startsWith("_")) nodes.add(node);
+            }
+        }
+        return nodes;
+    }
+
+    private static Node node(Map<?, ?> fields) {
+        String key = String.valueOf(fields.get("key"));
+        Object value = fields.get("value");
+        return new Node(
+                key.substring(key.lastIndexOf('/') + 1),
+                value == null ? "" : value.toString(),
+                number(fields.get("createdIndex")));
+    }
+
+    private static long number(Object value) {
+        return value instanceof Double number ? number.longValue() : 0;
+    }
+
+    @Override
+    public String setSizeCommand() {
+        return "curl -X PUT " + directory + "/_config/size -d value=3";
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}

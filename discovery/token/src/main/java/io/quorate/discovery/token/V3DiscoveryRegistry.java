@@ -1,0 +1,126 @@
+package io.quorate.discovery.token;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.Watch;
+import io.quorate.api.client.WatchCanceledException;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeRequest.SortOrder;
+import io.quorate.api.proto.RangeRequest.SortTarget;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.mvcc.KeyValue;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** The keys of a running cluster as a registry (D3-01). */
+final class V3DiscoveryRegistry implements DiscoveryRegistry {
+    /** What no later attempt would change. */
+    private static final Set<Status.Code> NON_RETRYABLE =
+            Set.of(
+                    Status.Code.INVALID_ARGUMENT,
+                    Status.Code.PERMISSION_DENIED,
+                    Status.Code.UNAUTHENTICATED,
+                    Status.Code.UNIMPLEMENTED);
+
+    private final Client client;
+    private final String sizeKey;
+    private final String membersPrefix;
+
+    V3DiscoveryRegistry(ClientConfig config, String token) {
+        this.client = Client.connect(config);
+        this.sizeKey = "/_etcd/registry/" + token + "/_config/size";
+        this.membersPrefix = "/_etcd/registry/" + token + "/members/";
+    }
+
+    @Override
+    public State read() throws UnavailableException, InterruptedException {
+        return execute(() -> {
+            Optional<String> clusterSize =
+                    client.kv()
+                            .get(sizeKey)
+                            .map(keyValue -> keyValue.getValue().toStringUtf8().strip());
+            RangeResponse response =
+                    client.kv()
+                            .range(
+                                    RangeRequest.newBuilder()
+                                            .setKey(ByteString.copyFromUtf8(membersPrefix))
+                                            .setRangeEnd(membersPrefixEnd())
+                                            .setSortTarget(SortTarget.CREATE)
+                                            .setSortOrder(SortOrder.ASCEND)
+                                            .build());
+            List<Entry> entries = response.getKvsList().stream().map(this::toEntry).toList();
+            return new State(clusterSize, entries, response.getHeader().getRevision());
+        });
+    }
+
+    private Entry toEntry(KeyValue keyValue) {
+        return new Entry(
+                keyValue.getKey().toStringUtf8().substring(membersPrefix.length()),
+                keyValue.getValue().toStringUtf8().strip());
+    }
+
+    /** The end of all keys that begin with {@code members}: its last character is a slash. */
+    private ByteString membersPrefixEnd() {
+        return ByteString.copyFromUtf8(
+                membersPrefix.substring(0, membersPrefix.length() - 1) + "0");
+    }
+
+    @Override
+    public void register(Entry member) throws UnavailableException, InterruptedException {
+        execute(() -> client.kv().put(membersPrefix + member.id(), member.value()));
+    }
+
+    @Override
+    public void awaitChange(long revision) throws UnavailableException, InterruptedException {
+        WatchCreateRequest request =
+                WatchCreateRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8(membersPrefix))
+                        .setRangeEnd(membersPrefixEnd())
+                        .setStartRevision(revision + 1)
+                        .build();
+        execute(() -> {
+            try (Watch watch = client.watch(request)) {
+                return watch.next();
+            } catch (WatchCanceledException e) {
+                // Most likely the cluster was compacted, after a change that is to be read then.
+                return Optional.empty();
+            }
+        });
+    }
+
+    private interface Operation<T> {
+        T run();
+    }
+
+    private <T> T execute(Operation<T> operation)
+            throws UnavailableException, InterruptedException {
+        try {
+            return operation.run();
+        } catch (StatusRuntimeException e) {
+            if (Thread.interrupted()) throw new InterruptedException();
+            String description = String.valueOf(e.getStatus().getDescription());
+            if (NON_RETRYABLE.contains(e.getStatus().getCode())) {
+                throw DiscoverySession.joinFailure(
+                        description, "look at --discovery-user, its password and what it may do");
+            }
+            throw new UnavailableException(description, e);
+        }
+    }
+
+    @Override
+    public String setSizeCommand() {
+        return "etcdctl put " + sizeKey + " 3";
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}

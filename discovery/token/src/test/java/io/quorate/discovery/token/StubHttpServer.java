@@ -1,0 +1,86 @@
+package io.quorate.discovery.token;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** An HTTP server with an answer for each line that a test expects. */
+final class StubHttpServer implements AutoCloseable {
+    private final ServerSocket socket;
+    private final Map<String, String> responses =
+            Collections.synchronizedMap(new LinkedHashMap<>());
+    private volatile Runnable onPut = () -> {};
+
+    StubHttpServer() throws IOException {
+        socket = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        Thread.ofVirtual().start(this::serve);
+    }
+
+    String url() {
+        return "http://127.0.0.1:" + socket.getLocalPort();
+    }
+
+    /**
+     * @param request method, target and body, with blanks between
+     * @param response status and any headers, separated by CRLF; then LF and the body
+     */
+    StubHttpServer stub(String request, String response) {
+        responses.put(request, response);
+        return this;
+    }
+
+    /** What happens when something is put, before that is answered. */
+    void onPut(Runnable action) {
+        onPut = action;
+    }
+
+    private void serve() {
+        while (!socket.isClosed()) {
+            try (Socket client = socket.accept()) {
+                String request = readRequest(client);
+                if (request.startsWith("PUT")) onPut.run();
+                String response =
+                        responses.getOrDefault(request, "404 Not Found\nno answer for " + request);
+                int end = response.replace("\r\n", "  ").indexOf('\n');
+                String body = response.substring(end + 1);
+                client.getOutputStream()
+                        .write(
+                                "HTTP/1.1 %s\r\nX-Etcd-Index: 9\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
+                                        .formatted(response.substring(0, end), body.length(), body)
+                                        .getBytes(StandardCharsets.US_ASCII));
+            } catch (IOException e) {
+                // The client went away, or the test has ended.
+            }
+        }
+    }
+
+    private static String readRequest(Socket client) throws IOException {
+        BufferedReader in =
+                new BufferedReader(
+                        new InputStreamReader(client.getInputStream(), StandardCharsets.US_ASCII));
+        String request = in.readLine().replace(" HTTP/1.1", "");
+        int length = 0;
+        for (String header = in.readLine(); !header.isEmpty(); header = in.readLine()) {
+            if (header.toLowerCase().startsWith("content-length: ")) {
+                length = Integer.parseInt(header.substring(16));
+            }
+        }
+        char[] body = new char[length];
+        for (int position = 0; position < length; ) {
+            position += in.read(body, position, length - position);
+        }
+        return (request + " " + new String(body)).strip();
+    }
+
+    @Override
+    public void close() throws IOException {
+        socket.close();
+    }
+}

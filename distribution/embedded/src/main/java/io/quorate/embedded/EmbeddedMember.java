@@ -1,0 +1,108 @@
+package io.quorate.embedded;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.config.ServerConfig.Addresses;
+import io.quorate.engine.server.config.ServerConfig.Bootstrap;
+import io.quorate.engine.server.config.ServerConfig.Limits;
+import io.quorate.engine.server.config.ServerConfig.Raft;
+import io.quorate.engine.server.config.ServerConfig.Storage;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+
+/** One member that can be started again and again. Its cluster guards it. */
+final class EmbeddedMember {
+    private final ServerConfig config;
+
+    /** Null while it is stopped. */
+    private EtcdServer server;
+
+    private EmbeddedMember(ServerConfig config) {
+        this.config = config;
+    }
+
+    /**
+     * The members of a new cluster, not started yet.
+     *
+     * @param directory the data directory of a single member; several get one each in it
+     */
+    static List<EmbeddedMember> initialMembers(int size, String storage, Path directory) {
+        Map<String, MemberUrl> peers = new LinkedHashMap<>();
+        for (int i = 0; i < size; i++) peers.put("member-" + i, freeUrl());
+        String initialCluster =
+                peers.keySet().stream()
+                        .map(name -> name + "=" + peers.get(name))
+                        .collect(Collectors.joining(","));
+        // A token of its own keeps it apart from a cluster that has had these ports before.
+        Bootstrap bootstrap = new Bootstrap(initialCluster, false, UUID.randomUUID().toString());
+        List<EmbeddedMember> members = new ArrayList<>();
+        for (String name : peers.keySet()) {
+            List<MemberUrl> peer = List.of(peers.get(name));
+            List<MemberUrl> client = List.of(freeUrl());
+            members.add(
+                    new EmbeddedMember(
+                            new ServerConfig(
+                                    name,
+                                    size == 1 ? directory : directory.resolve(name),
+                                    Optional.empty(),
+                                    new Addresses(peer, client, List.of(), peer, client),
+                                    bootstrap,
+                                    Raft.DEFAULT,
+                                    Limits.DEFAULT,
+                                    Storage.of(storage))));
+        }
+        return List.copyOf(members);
+    }
+
+    private static MemberUrl freeUrl() {
+        return MemberUrl.parse("http://" + PortAllocator.HOST + ":" + PortAllocator.next());
+    }
+
+    String endpoint() {
+        return config.addresses().advertiseClient().getFirst().text();
+    }
+
+    boolean isRunning() {
+        return server != null && !server.terminated().isDone();
+    }
+
+    /** Whether it takes that one for the leader; both must run. */
+    boolean follows(EmbeddedMember leader) {
+        return server.node().leader() == leader.server.node().memberId();
+    }
+
+    void start() {
+        if (server == null) server = EtcdServer.start(config);
+    }
+
+    void awaitReady(Duration timeout) {
+        try {
+            server.ready().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IllegalStateException(config.name() + " does not serve; see its log", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted while " + config.name() + " started", e);
+        }
+    }
+
+    void stop() {
+        if (server == null) return;
+        // Its heir may have stopped a moment ago, and would be waited for in vain.
+        server.node().skipLeadershipTransfer();
+        server.close();
+        server = null;
+    }
+}

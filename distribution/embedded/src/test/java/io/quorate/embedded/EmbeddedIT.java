@@ -1,0 +1,179 @@
+package io.quorate.embedded;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.Watch;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.WatchCreateRequest;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.net.ConnectException;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+@Timeout(180)
+class EmbeddedIT {
+    private static Client client(String endpoint) {
+        Duration timeout = Duration.ofMinutes(1);
+        return Client.connect(ClientConfig.of(endpoint).withTimeouts(timeout, timeout));
+    }
+
+    /** Puts again what has met an election. */
+    private static void put(String endpoint, String value) {
+        try (Client client = client(endpoint)) {
+            client.kv().put("key", value);
+        } catch (StatusRuntimeException e) {
+            if (!String.valueOf(e.getMessage()).startsWith("UNAVAILABLE: etcdserver:")) throw e;
+            put(endpoint, value);
+        }
+    }
+
+    private static String get(String endpoint) {
+        try (Client client = client(endpoint)) {
+            return client.kv().get("key").orElseThrow().getValue().toStringUtf8();
+        }
+    }
+
+    @Test
+    void concurrentServersAreIsolated() throws Exception {
+        List<EmbeddedServer> servers = new ArrayList<>();
+        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            Callable<EmbeddedServer> start = EmbeddedServer::inMemory;
+            for (var started : threads.invokeAll(Collections.nCopies(10, start))) {
+                servers.add(started.get());
+            }
+
+            for (EmbeddedServer server : servers) put(server.endpoint(), server.endpoint());
+
+            for (EmbeddedServer server : servers) {
+                assertEquals(server.endpoint(), get(server.endpoint()));
+            }
+        } finally {
+            servers.forEach(EmbeddedServer::close);
+        }
+    }
+
+    @Test
+    void onDiskDataSurvivesRestart(@TempDir Path directory) {
+        try (var server = EmbeddedServer.onDisk(directory)) {
+            put(server.endpoint(), "kept");
+        }
+        try (var server = EmbeddedServer.onDisk(directory)) {
+            assertEquals("kept", get(server.endpoint()));
+        }
+    }
+
+    @Test
+    void clusterSurvivesLeaderStopAndOldLeaderCatchesUp() {
+        try (var cluster = EmbeddedCluster.of(3)) {
+            int first = cluster.leader();
+            cluster.stop(first);
+            int second = cluster.leader();
+            put(cluster.endpoints().get(second), "meanwhile");
+            cluster.stop(second);
+            assertThrows(IllegalStateException.class, cluster::leader);
+
+            cluster.start(first);
+
+            assertEquals("meanwhile", get(cluster.endpoints().get(first)));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, memory", "3, file"})
+    void closeReleasesPortsFilesAndThreads(int size, String storage) throws Exception {
+        // Libraries begin some threads once for a JVM.
+        try (var first = EmbeddedServer.inMemory()) {
+            putAndWatch(first.endpoint());
+        }
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
+        DataRoot dataRoot = DataRoot.temporary();
+        EmbeddedCluster cluster = EmbeddedCluster.bootstrap(size, storage, dataRoot);
+        cluster.endpoints().forEach(EmbeddedIT::putAndWatch);
+
+        cluster.close();
+        cluster.close();
+
+        assertFalse(Files.exists(dataRoot.path()));
+        for (String endpoint : cluster.endpoints()) {
+            assertThrows(
+                    ConnectException.class,
+                    () -> new Socket(PortAllocator.HOST, URI.create(endpoint).getPort()));
+        }
+        for (Thread thread : Thread.getAllStackTraces().keySet()) {
+            boolean isJdkThread = thread.getName().matches("ForkJoinPool.*|Keep-Alive.*");
+            // Nobody can end these: findings/helidon-stopped-server-keeps-a-thread.sh.
+            boolean isHelidonTimer =
+                    thread.isDaemon() && thread.getName().matches("helidon-.*timer");
+            if (before.contains(thread) || isJdkThread || isHelidonTimer) continue;
+            assertTrue(thread.join(Duration.ofSeconds(30)), thread + " still runs");
+        }
+    }
+
+    private static void putAndWatch(String endpoint) {
+        put(endpoint, "value");
+        try (Client client = client(endpoint);
+                Watch watch =
+                        client.watch(
+                                WatchCreateRequest.newBuilder()
+                                        .setKey(ByteString.copyFromUtf8("key"))
+                                        .setStartRevision(1)
+                                        .build())) {
+            watch.next().orElseThrow();
+        }
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "embedded.figures", matches = "true")
+    void benchmarkStartAndStop() throws Exception {
+        time("first server", 1, EmbeddedServer::inMemory);
+        time("server", 40, EmbeddedServer::inMemory);
+        time("cluster of three", 5, () -> EmbeddedCluster.of(3));
+    }
+
+    private static void time(String label, int rounds, Supplier<AutoCloseable> start)
+            throws Exception {
+        long heap = heapBytes();
+        List<Long> startMillis = new ArrayList<>();
+        List<Long> stopMillis = new ArrayList<>();
+        for (int i = 0; i < rounds; i++) {
+            long startNanos = System.nanoTime();
+            AutoCloseable started = start.get();
+            long readyNanos = System.nanoTime();
+            started.close();
+            startMillis.add(TimeUnit.NANOSECONDS.toMillis(readyNanos - startNanos));
+            stopMillis.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - readyNanos));
+        }
+        System.out.printf("%s, ms: up %s, down %s%n", label, startMillis, stopMillis);
+        System.out.printf("%d KiB stay of each%n", (heapBytes() - heap) / rounds >> 10);
+    }
+
+    private static long heapBytes() {
+        System.gc();
+        return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+    }
+}

@@ -1,0 +1,233 @@
+package com.example.storage;
+
+import io.quorate.spi.storage.DirectoryLock;
+import io.quorate.spi.storage.FormatMarker;
+import io.quorate.spi.storage.IoThread;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageEnv;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.WriteBatch;
+import io.quorate.spi.storage.WriteBatch.Op;
+import io.quorate.spi.storage.WriteBatch.Put;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * The laws of {@link StateStore} over a {@link State} and its {@link Journal}. A lazy commit
+ * changes the heap alone, since the Raft log can replay it; a forced one writes all since the last.
+ * Writers hold the monitor, and readers take no lock.
+ */
+final class HeapStore implements StateStore {
+    private static final FormatMarker FORMAT_MARKER =
+            new FormatMarker(HeapStorage.NAME, StorageProvider.Part.STATE, 1);
+    private static final long SLACK_BYTES = 1 << 20;
+
+    private final StorageEnv env;
+    private final AutoCloseable lock;
+    private final IoThread thread;
+    private final Journal journal;
+    private final List<Op> unwritten = new ArrayList<>();
+    private final AtomicReference<SnapshotInstaller> installer = new AtomicReference<>();
+    private volatile State state;
+    private volatile LogPosition durable;
+    private volatile StorageException failure;
+    private volatile boolean closed;
+
+    private interface IoAction {
+        void run() throws IOException;
+    }
+
+    HeapStore(StorageEnv env) {
+        this.env = env;
+        this.lock = DirectoryLock.acquire(env);
+        this.thread = new IoThread(HeapStorage.NAME + "-io");
+        this.journal = new Journal(env.io(), env.directory());
+        try {
+            runIo(() -> {
+                // The stamp comes last: where it exists, a missing journal is corruption.
+                if (FormatMarker.find(env.io(), env.directory()).isEmpty()) journal.create();
+                FORMAT_MARKER.verifyOrCreate(env.io(), env.directory());
+                DirectoryLock.recover(env.io(), env.directory());
+                state = journal.replay();
+            });
+            markDurable();
+        } catch (RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    /** Works where no interrupt can close a file. Any error of the disk but a full one is final. */
+    private synchronized void runIo(IoAction action) {
+        currentState();
+        thread.call(() -> {
+            try {
+                action.run();
+                return null;
+            } catch (IOException e) {
+                StorageException error = StorageException.of("cannot use " + env.directory(), e);
+                if (error instanceof StorageException.FatalException) {
+                    failure = error;
+                    env.reportFailure(error);
+                }
+                throw error;
+            }
+        });
+    }
+
+    private State currentState() {
+        if (closed) throw new StorageException.ClosedException("state store " + HeapStorage.NAME);
+        if (failure != null) throw failure;
+        return state;
+    }
+
+    private void markDurable() {
+        unwritten.clear();
+        durable = state.applied();
+    }
+
+    @Override
+    public synchronized CompletableFuture<Void> commit(
+            WriteBatch batch, LogPosition position, Durability durability) {
+        if (position.index() < applied().index()) {
+            throw new IllegalArgumentException("commit at " + position + " after " + applied());
+        }
+        state = state.with(new ChangeSet(position, batch.ops()));
+        unwritten.addAll(batch.ops());
+        try {
+            if (durability == Durability.SYNC) sync();
+            return CompletableFuture.completedFuture(null);
+        } catch (StorageException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    private void sync() {
+        runIo(() -> journal.append(new ChangeSet(state.applied(), unwritten)));
+        markDurable();
+        try {
+            if (journal.bytes() > 2 * state.bytes() + SLACK_BYTES) defragment();
+        } catch (StorageException.NoSpaceException e) {
+            // The commit is durable, and the next one tries again.
+        }
+    }
+
+    @Override
+    public synchronized void defragment() {
+        runIo(() -> journal.replace(journal.stage("base", state.asChanges())));
+        markDurable();
+    }
+
+    @Override
+    public LogPosition applied() {
+        return currentState().applied();
+    }
+
+    @Override
+    public LogPosition durableApplied() {
+        currentState();
+        return durable;
+    }
+
+    @Override
+    public ReadView view() {
+        return new View(currentState());
+    }
+
+    @Override
+    public long sizeOnDisk() {
+        return Math.max(journal.bytes(), sizeInUse());
+    }
+
+    @Override
+    public long sizeInUse() {
+        return currentState().bytes();
+    }
+
+    @Override
+    public void verify() {
+        runIo(journal::replay);
+    }
+
+    @Override
+    public SnapshotInstaller beginInstall(LogPosition position) {
+        currentState();
+        SnapshotInstaller newInstaller = new Installer(position);
+        if (installer.compareAndSet(null, newInstaller)) return newInstaller;
+        throw new IllegalStateException("another install is open; close it first");
+    }
+
+    @Override
+    public synchronized void close() {
+        if (closed) return;
+        closed = true;
+        thread.shutdown();
+        DirectoryLock.release(lock);
+    }
+
+    /** A whole state on its way in. */
+    private final class Installer implements SnapshotInstaller {
+        private static final Comparator<Put> ORDER =
+                Comparator.comparingInt((Put record) -> record.keyspace().id())
+                        .thenComparing(Put::key, Arrays::compareUnsigned);
+
+        private final ChangeSet records;
+        private Put last;
+        private Journal.StagedFile staged;
+
+        Installer(LogPosition position) {
+            records = new ChangeSet(position, new ArrayList<>());
+        }
+
+        private void requireOpen() {
+            if (installer.get() != this) throw new StorageException.ClosedException("install");
+        }
+
+        @Override
+        public void put(Keyspace keyspace, byte[] key, byte[] value) {
+            requireOpen();
+            Put record = new Put(keyspace, key, value);
+            if (last != null && ORDER.compare(last, record) >= 0) {
+                throw new IllegalArgumentException("the rows of an install must ascend");
+            }
+            records.ops().add(record);
+            last = record;
+        }
+
+        @Override
+        public void prepare() {
+            requireOpen();
+            if (staged == null) runIo(() -> staged = journal.stage("install", records));
+        }
+
+        @Override
+        public void commit() {
+            prepare();
+            synchronized (HeapStore.this) {
+                runIo(() -> journal.replace(staged));
+                state = State.EMPTY.with(records);
+                markDurable();
+            }
+            installer.set(null);
+        }
+
+        @Override
+        public void close() {
+            synchronized (HeapStore.this) {
+                boolean abandoned = installer.compareAndSet(this, null) && staged != null;
+                if (abandoned && !closed && failure == null) runIo(() -> journal.discard(staged));
+            }
+        }
+    }
+}

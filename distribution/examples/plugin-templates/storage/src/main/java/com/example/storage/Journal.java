@@ -1,0 +1,161 @@
+package com.example.storage;
+
+import io.quorate.spi.storage.DirectoryLock;
+import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.StorageException;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.OptionalLong;
+
+/**
+ * The files of a state, numbered without gaps: a base holds all rows, and each delta behind it what
+ * has changed. A file is written as a draft, forced, and only then given its name; so after a crash
+ * it is whole or not there, and a bad checksum always means damage. It counts once an empty marker
+ * file, {@code N.head}, is renamed to its number, so the loss of the newest file is detected too.
+ * Every access goes through {@link FileIo}, where the kit injects its faults. For one thread, but
+ * for {@link #bytes}.
+ */
+final class Journal {
+    private static final String BASE = ".base";
+    private static final String DELTA = ".delta";
+    private static final String HEAD = ".head";
+
+    private final FileIo io;
+    private final Path directory;
+    private long lastNumber;
+    private volatile long bytes;
+
+    /** A file that is on the disk and does not count yet. */
+    record StagedFile(Path path, long bytes) {}
+
+    Journal(FileIo io, Path directory) {
+        this.io = io;
+        this.directory = directory;
+    }
+
+    /** The size of the files that count. */
+    long bytes() {
+        return bytes;
+    }
+
+    /** Creates the marker of an empty journal, unless the directory has files of a journal. */
+    void create() throws IOException {
+        if (head().isPresent() || !files().isEmpty()) return;
+        io.open(directory.resolve(0 + HEAD), FileIo.Mode.CREATE_NEW).close();
+        io.syncDirectory(directory);
+    }
+
+    /** Reads the state that the files hold. */
+    State replay() throws IOException {
+        long head = head().orElseThrow(() -> corrupt(directory + " has no " + HEAD + " file"));
+        List<Path> files = files().stream().filter(file -> number(file) <= head).toList();
+        long first =
+                files.stream()
+                        .filter(file -> file.toString().endsWith(BASE))
+                        .mapToLong(Journal::number)
+                        .max()
+                        .orElse(1);
+        State state = State.EMPTY;
+        long next = first;
+        long total = 0;
+        for (Path file : files) {
+            // A crash may have kept files from being deleted.
+            if (number(file) < first) continue;
+            if (number(file) != next++) throw corrupt("the file before " + file + " is missing");
+            ByteBuffer content = read(file);
+            total += content.limit();
+            state =
+                    state.with(
+                            ChangeSet.decode(content)
+                                    .orElseThrow(() -> corrupt(file + " is damaged")));
+        }
+        if (next <= head) throw corrupt("file " + head + " of " + directory + " is missing");
+        lastNumber = head;
+        bytes = total;
+        return state;
+    }
+
+    /** Adds changes, durably. */
+    void append(ChangeSet changes) throws IOException {
+        StagedFile staged = stage("delta", changes);
+        publish(staged, DELTA);
+        bytes += staged.bytes();
+    }
+
+    /** Puts a whole state in the place of all files, durably. */
+    void replace(StagedFile base) throws IOException {
+        publish(base, BASE);
+        bytes = base.bytes();
+        for (Path file : files()) {
+            if (number(file) < lastNumber) io.delete(file);
+        }
+    }
+
+    StagedFile stage(String name, ChangeSet changes) throws IOException {
+        ByteBuffer content = changes.encode();
+        StagedFile staged =
+                new StagedFile(
+                        directory.resolve(name + DirectoryLock.TEMP_SUFFIX), content.limit());
+        discard(staged);
+        try (FileIo.Channel file = io.open(staged.path(), FileIo.Mode.CREATE_NEW)) {
+            file.write(content, 0);
+            file.sync(true);
+        } catch (FileIo.DiskFullException e) {
+            discard(staged);
+            throw e;
+        }
+        return staged;
+    }
+
+    void discard(StagedFile staged) throws IOException {
+        if (io.exists(staged.path())) io.delete(staged.path());
+    }
+
+    private void publish(StagedFile staged, String suffix) throws IOException {
+        // A crash or a full disk may have left a file that the marker never reached.
+        for (Path file : files()) {
+            if (number(file) > lastNumber) io.delete(file);
+        }
+        io.rename(staged.path(), directory.resolve((lastNumber + 1) + suffix));
+        io.syncDirectory(directory);
+        io.rename(directory.resolve(lastNumber + HEAD), directory.resolve((lastNumber + 1) + HEAD));
+        lastNumber++;
+        io.syncDirectory(directory);
+    }
+
+    private OptionalLong head() throws IOException {
+        return io.list(directory).stream()
+                .filter(file -> file.toString().endsWith(HEAD))
+                .mapToLong(Journal::number)
+                .max();
+    }
+
+    private ByteBuffer read(Path path) throws IOException {
+        try (FileIo.Channel file = io.open(path, FileIo.Mode.READ)) {
+            ByteBuffer content = ByteBuffer.allocate(Math.toIntExact(file.size()));
+            while (content.hasRemaining() && file.read(content, content.position()) >= 0) continue;
+            return content.flip();
+        }
+    }
+
+    private List<Path> files() throws IOException {
+        return io.list(directory).stream()
+                .filter(file -> file.toString().endsWith(BASE) || file.toString().endsWith(DELTA))
+                .sorted(Comparator.comparingLong(Journal::number))
+                .toList();
+    }
+
+    private static long number(Path file) {
+        String name = file.getFileName().toString();
+        return Long.parseLong(name.substring(0, name.indexOf('.')));
+    }
+
+    private static StorageException corrupt(String problem) {
+        return new StorageException.CorruptionException(
+                problem + "; restore the member from its peers or from a backup", null);
+    }
+}

@@ -1,0 +1,70 @@
+package com.example.storage;
+
+import io.quorate.spi.storage.ByteTree;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.WriteBatch.Clear;
+import io.quorate.spi.storage.WriteBatch.Delete;
+import io.quorate.spi.storage.WriteBatch.Op;
+import io.quorate.spi.storage.WriteBatch.Put;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * All rows at one position. It never changes, so a view is a reference to one.
+ *
+ * @param trees by the id of their keyspace
+ * @param bytes of all keys and values
+ */
+record State(LogPosition applied, Map<Integer, ByteTree<byte[]>> trees, long bytes) {
+    static final State EMPTY = new State(LogPosition.NONE, Map.of(), 0);
+
+    ByteTree<byte[]> tree(Keyspace keyspace) {
+        return trees.getOrDefault(keyspace.id(), ByteTree.empty());
+    }
+
+    /** The state after some changes. */
+    State with(ChangeSet changes) {
+        Map<Integer, ByteTree.Editor<byte[]>> editors = new HashMap<>();
+        Function<Keyspace, ByteTree.Editor<byte[]>> editorFor =
+                keyspace -> editors.computeIfAbsent(keyspace.id(), id -> tree(keyspace).edit());
+        long total = bytes;
+        for (Op op : changes.ops()) {
+            switch (op) {
+                case Put(var keyspace, var key, var value) ->
+                        total +=
+                                size(key, value)
+                                        - size(key, editorFor.apply(keyspace).put(key, value));
+                case Delete(var keyspace, var key) ->
+                        total -= size(key, editorFor.apply(keyspace).remove(key));
+                case Clear(var keyspace) -> {
+                    var iterator = editorFor.apply(keyspace).build().iterator(null, null, false);
+                    while (iterator.next()) total -= size(iterator.key(), iterator.value());
+                    editors.put(keyspace.id(), ByteTree.<byte[]>empty().edit());
+                }
+            }
+        }
+        Map<Integer, ByteTree<byte[]>> changed = new HashMap<>(trees);
+        editors.forEach((id, editor) -> changed.put(id, editor.build()));
+        return new State(changes.applied(), changed, total);
+    }
+
+    private static long size(byte[] key, byte[] valueOrNull) {
+        return valueOrNull == null ? 0 : key.length + valueOrNull.length;
+    }
+
+    /** The changes that make this state of an empty one. */
+    ChangeSet asChanges() {
+        List<Op> puts = new ArrayList<>();
+        trees.forEach((id, tree) -> {
+            Keyspace keyspace = new Keyspace(id, "");
+            var iterator = tree.iterator(null, null, false);
+            while (iterator.next()) puts.add(new Put(keyspace, iterator.key(), iterator.value()));
+        });
+        return new ChangeSet(applied, puts);
+    }
+}

@@ -1,0 +1,25 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>com.example</groupId>
+    <artifactId>skeletons</artifactId>
+    <version>1.0.0</version>
+  </parent>
+  <artifactId>transport</artifactId>
+
+  <dependencies>
+    <!-- Provided: the server has it, and the plugin must not bring another. -->
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-transports-common</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-transport-tck</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+</project>

@@ -1,0 +1,56 @@
+package com.example.transport;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.transport.common.framed.Carrier;
+import io.quorate.transport.common.framed.Pipe;
+import io.quorate.transport.common.framed.Preface;
+import io.quorate.transport.common.framed.SocketPipe;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.Socket;
+import java.util.List;
+
+/** How bytes travel on a connection: here as they are, on sockets that are marked. */
+record MarkedCarrier(int dscp) implements Carrier {
+    @Override
+    public String name() {
+        return MarkedTransport.NAME;
+    }
+
+    @Override
+    public List<String> applicationProtocols() {
+        return List.of();
+    }
+
+    /**
+     * The bytes are those of {@code tcp}. A carrier that changes them begins with a head of its
+     * own.
+     */
+    @Override
+    public boolean matchesPrefix(byte[] head) {
+        return Preface.matches(head);
+    }
+
+    @Override
+    public byte[] mismatchResponse() {
+        return Preface.bytes();
+    }
+
+    @Override
+    public Pipe accept(Socket raw, InputStream in, OutputStream out) throws IOException {
+        return markedPipe(raw, in, out);
+    }
+
+    @Override
+    public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url)
+            throws IOException {
+        return markedPipe(raw, in, out);
+    }
+
+    private Pipe markedPipe(Socket raw, InputStream in, OutputStream out) throws IOException {
+        raw.setTrafficClass(dscp << 2);
+        return new SocketPipe(raw, in, out);
+    }
+}

@@ -1,0 +1,43 @@
+package com.example.transport;
+
+import io.quorate.spi.plugin.Settings;
+import io.quorate.spi.transport.Transport;
+import io.quorate.spi.transport.TransportEnv;
+import io.quorate.spi.transport.TransportHandler;
+import io.quorate.spi.transport.TransportProvider;
+import io.quorate.transport.common.framed.FramedTransport;
+
+/** Peers over TCP whose packets carry a DSCP mark, so that a busy network lets them go first. */
+public final class MarkedTransport implements TransportProvider {
+    /** What users write on the command line. */
+    static final String NAME = "marked";
+
+    private static final int EXPEDITED_FORWARDING = 46;
+
+    @Override
+    public String name() {
+        return NAME;
+    }
+
+    @Override
+    public String description() {
+        return "sockets whose packets carry a DSCP mark";
+    }
+
+    @Override
+    public int spiMajor() {
+        return SPI_MAJOR;
+    }
+
+    @Override
+    public int spiMinor() {
+        return SPI_MINOR;
+    }
+
+    @Override
+    public Transport open(TransportEnv env, TransportHandler handler) {
+        Settings settings = env.settings();
+        int dscp = (int) settings.getLong("dscp", EXPEDITED_FORWARDING, 0, 63);
+        return FramedTransport.open(env, settings, handler, new MarkedCarrier(dscp));
+    }
+}

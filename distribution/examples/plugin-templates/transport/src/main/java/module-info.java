@@ -1,0 +1,7 @@
+/** A transport plugin. */
+module com.example.transport {
+    requires io.quorate.transport.common;
+
+    provides io.quorate.spi.transport.TransportProvider with
+            com.example.transport.MarkedTransport;
+}

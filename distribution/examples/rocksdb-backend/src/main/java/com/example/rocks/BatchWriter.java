@@ -1,0 +1,91 @@
+package com.example.rocks;
+
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
+
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.WriteBatchWithIndex;
+
+import java.util.Arrays;
+
+/** Turns a batch into one write of RocksDB and counts what is live. */
+final class BatchWriter implements AutoCloseable {
+    private final RocksDatabase database;
+    private final WriteBatchWithIndex writes = new WriteBatchWithIndex(true);
+    private long liveBytes;
+
+    BatchWriter(RocksDatabase database, CommitMetadata before) {
+        this.database = database;
+        liveBytes = before.liveBytes();
+    }
+
+    void apply(io.quorate.spi.storage.WriteBatch batch) {
+        try {
+            for (io.quorate.spi.storage.WriteBatch.Op op : batch.ops()) {
+                switch (op) {
+                    case io.quorate.spi.storage.WriteBatch.Put(var keyspace, var key, var value) ->
+                            put(RocksStateStore.key(keyspace, key), value);
+                    case io.quorate.spi.storage.WriteBatch.Delete(var keyspace, var key) ->
+                            delete(RocksStateStore.key(keyspace, key));
+                    case io.quorate.spi.storage.WriteBatch.Clear(var keyspace) -> clear(keyspace);
+                }
+            }
+        } catch (RocksDBException e) {
+            throw RocksDatabase.translate("cannot gather a batch", e);
+        }
+    }
+
+    private void put(byte[] storedKey, byte[] value) throws RocksDBException {
+        subtractLiveBytes(storedKey, currentValue(storedKey));
+        writes.put(storedKey, value);
+        liveBytes += storedKey.length - 2 + value.length;
+    }
+
+    private void delete(byte[] storedKey) throws RocksDBException {
+        byte[] old = currentValue(storedKey);
+        if (old == null) return;
+        subtractLiveBytes(storedKey, old);
+        writes.delete(storedKey);
+    }
+
+    private byte[] currentValue(byte[] storedKey) throws RocksDBException {
+        return writes.getFromBatchAndDB(database.rocks(), database.readOptions(), storedKey);
+    }
+
+    private void subtractLiveBytes(byte[] storedKey, byte[] old) {
+        if (old != null) liveBytes -= storedKey.length - 2 + old.length;
+    }
+
+    private void clear(Keyspace keyspace) throws RocksDBException {
+        byte[] first = RocksStateStore.key(keyspace, new byte[0]);
+        try (RocksIterator stored = database.rocks().newIterator(database.readOptions());
+                RocksIterator merged = writes.newIteratorWithBase(stored)) {
+            java.util.List<byte[]> keys = new java.util.ArrayList<>();
+            for (merged.seek(first); merged.isValid(); merged.next()) {
+                byte[] storedKey = merged.key();
+                if (!Arrays.equals(storedKey, 0, 2, first, 0, 2)) break;
+                keys.add(storedKey);
+            }
+            for (byte[] storedKey : keys) delete(storedKey);
+        }
+    }
+
+    /** Writes it all with its position; visible on return. */
+    CommitMetadata write(LogPosition position) {
+        CommitMetadata after = new CommitMetadata(position, liveBytes);
+        try (org.rocksdb.WriteOptions options =
+                new org.rocksdb.WriteOptions().setDisableWAL(true)) {
+            writes.put(CommitMetadata.KEY, after.encode());
+            database.rocks().write(options, writes);
+            return after;
+        } catch (RocksDBException e) {
+            throw RocksDatabase.translate("cannot write " + database.path(), e);
+        }
+    }
+
+    @Override
+    public void close() {
+        writes.close();
+    }
+}

@@ -1,0 +1,105 @@
+package com.example.rocks;
+
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StorageException;
+
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
+
+import java.util.Arrays;
+
+/** A new state on its way into a database of its own, a small write batch at a time. */
+final class RocksSnapshotInstaller implements SnapshotInstaller {
+    private static final long BATCH_BYTES = 1 << 20;
+
+    private final RocksStateStore store;
+    private final RocksDatabase target;
+    private final LogPosition position;
+    private final WriteBatch batch = new WriteBatch();
+    private long liveBytes;
+    private int lastId = -1;
+    private byte[] lastKey;
+    private CommitMetadata prepared;
+    private boolean closed;
+
+    RocksSnapshotInstaller(RocksStateStore store, RocksDatabase target, LogPosition position) {
+        this.store = store;
+        this.target = target;
+        this.position = position;
+    }
+
+    @Override
+    public void put(Keyspace keyspace, byte[] key, byte[] value) {
+        requireOpen();
+        if (prepared != null) throw new IllegalStateException("the new state is prepared");
+        int id = keyspace.id();
+        if (id < lastId || id == lastId && Arrays.compareUnsigned(key, lastKey) <= 0) {
+            throw new IllegalArgumentException("install feed is not ascending");
+        }
+        lastId = id;
+        lastKey = key;
+        try {
+            batch.put(RocksStateStore.key(keyspace, key), value);
+        } catch (RocksDBException e) {
+            throw RocksDatabase.translate("cannot gather an install", e);
+        }
+        liveBytes += key.length + value.length;
+        if (batch.getDataSize() > BATCH_BYTES) write();
+    }
+
+    private void write() {
+        try {
+            target.write(batch);
+        } catch (StorageException e) {
+            throw store.reportIfFatal(e);
+        }
+        batch.clear();
+    }
+
+    /** Here a full disk can still be refused. */
+    @Override
+    public void prepare() {
+        requireOpen();
+        if (prepared != null) return;
+        CommitMetadata meta = new CommitMetadata(position, liveBytes);
+        try {
+            batch.put(CommitMetadata.KEY, meta.encode());
+        } catch (RocksDBException e) {
+            throw RocksDatabase.translate("cannot gather an install", e);
+        }
+        write();
+        try {
+            target.flush();
+        } catch (StorageException e) {
+            throw store.reportIfFatal(e);
+        }
+        prepared = meta;
+    }
+
+    @Override
+    public void commit() {
+        prepare();
+        store.replace(target, prepared);
+        markClosed();
+    }
+
+    @Override
+    public void close() {
+        if (closed) return;
+        target.markForDeletion();
+        target.release();
+        markClosed();
+    }
+
+    private void markClosed() {
+        closed = true;
+        batch.close();
+        store.endInstall();
+    }
+
+    private void requireOpen() {
+        if (closed) throw new StorageException.ClosedException("install");
+    }
+}

@@ -1,0 +1,360 @@
+package com.example.rocks;
+
+import io.quorate.spi.plugin.Settings;
+import io.quorate.spi.storage.DirectoryLock;
+import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.FormatMarker;
+import io.quorate.spi.storage.IoThread;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageEnv;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.WriteBatch;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+
+/**
+ * The state in RocksDB: a row's key is a one, the id of its keyspace, and its key. A commit is one
+ * write batch, a force is a flush, a view is a snapshot, an install is another database that takes
+ * the place of the first by a rename of {@code CURRENT-DB}.
+ */
+final class RocksStateStore implements StateStore {
+    private static final String POINTER_FILE = "CURRENT-DB";
+
+    private final StorageEnv env;
+    private final long cacheBytes;
+    private final long memtableBytes;
+    private final AutoCloseable directoryLock;
+    private final IoThread flusher = new IoThread("rocks-flush");
+
+    // Guarded by this.
+    private RocksDatabase database;
+    private CommitMetadata meta;
+    private int lastDatabaseNumber;
+    private boolean installing;
+
+    private volatile LogPosition durable;
+    private final AtomicReference<StorageException> failure = new AtomicReference<>();
+    private volatile boolean closed;
+
+    private RocksStateStore(
+            StorageEnv env, long cacheBytes, long memtableBytes, AutoCloseable directoryLock)
+            throws IOException {
+        this.env = env;
+        this.cacheBytes = cacheBytes;
+        this.memtableBytes = memtableBytes;
+        this.directoryLock = directoryLock;
+        if (FormatMarker.find(env.io(), env.directory()).isEmpty()) create();
+        new FormatMarker(RocksStorageProvider.NAME, StorageProvider.Part.STATE, 1)
+                .verifyOrCreate(env.io(), env.directory());
+        DirectoryLock.recover(env.io(), env.directory());
+        Pointer pointer = readPointer();
+        lastDatabaseNumber = pointer.databaseNumber;
+        deleteStaleDatabases();
+        database = openDatabase(lastDatabaseNumber);
+        meta = CommitMetadata.decode(database.get(CommitMetadata.KEY));
+        durable = meta.applied();
+        if (durable.index() < pointer.syncedIndex) {
+            database.release();
+            throw new StorageException.CorruptionException(
+                    database.path()
+                            + " lost commits that it had made durable; restore the member from its"
+                            + " peers or a backup",
+                    null);
+        }
+    }
+
+    /**
+     * Writes the pointer of a new directory. It precedes the stamp and the first database, so where
+     * either exists, a missing pointer is corruption.
+     */
+    private void create() throws IOException {
+        for (Path entry : env.io().list(env.directory())) {
+            String name = entry.getFileName().toString();
+            if (name.equals(POINTER_FILE) || name.startsWith("db-")) return;
+        }
+        write(new Pointer(1, 0));
+    }
+
+    static RocksStateStore open(StorageEnv env) {
+        Settings settings = env.settings();
+        long cache = settings.getByteSize("cache-bytes", 64L << 20, 1L << 20, 1L << 40);
+        long memtable = settings.getByteSize("memtable-bytes", 64L << 20, 64L << 10, 4L << 30);
+        settings.rejectUnknown();
+        AutoCloseable lock = DirectoryLock.acquire(env);
+        boolean opened = false;
+        try {
+            RocksStateStore store = new RocksStateStore(env, cache, memtable, lock);
+            opened = true;
+            return store;
+        } catch (IOException e) {
+            throw StorageException.of("cannot open the state in " + env.directory(), e);
+        } finally {
+            if (!opened) DirectoryLock.release(lock);
+        }
+    }
+
+    private RocksDatabase openDatabase(int number) {
+        return new RocksDatabase(
+                env.directory().resolve("db-" + number), cacheBytes, memtableBytes);
+    }
+
+    /**
+     * What {@code CURRENT-DB} says. RocksDB takes damage at the end of its manifest for a write
+     * that was cut short, and opens as of before; so what it has forced is remembered here too.
+     *
+     * @param databaseNumber number of the current one
+     * @param syncedIndex index up to which it is durable at least
+     */
+    private record Pointer(int databaseNumber, long syncedIndex) {
+        private static Pointer parse(String line) {
+            String[] numbers = line.split(" ", 2);
+            return new Pointer(Integer.parseInt(numbers[0]), Long.parseLong(numbers[1]));
+        }
+
+        @Override
+        public String toString() {
+            return databaseNumber + " " + syncedIndex;
+        }
+    }
+
+    private Pointer readPointer() throws IOException {
+        Path path = env.directory().resolve(POINTER_FILE);
+        if (!Files.exists(path)) {
+            throw new StorageException.CorruptionException(
+                    path + " is missing; restore the member", null);
+        }
+        String text = Files.readString(path, StandardCharsets.ISO_8859_1);
+        // Written twice, so that damage shows.
+        String[] lines = text.split("\n", -1);
+        if (lines.length == 2 && lines[0].equals(lines[1])) return Pointer.parse(lines[0]);
+        throw new StorageException.CorruptionException(
+                path + " is damaged; restore the member", null);
+    }
+
+    private void updatePointer(RocksDatabase current, LogPosition synced) throws IOException {
+        String name = current.path().getFileName().toString();
+        int number = Integer.parseInt(name.substring("db-".length()));
+        write(new Pointer(number, synced.index()));
+    }
+
+    private void write(Pointer pointer) throws IOException {
+        String line = pointer.toString();
+        FileIo io = env.io();
+        Path tempFile = env.directory().resolve(POINTER_FILE + DirectoryLock.TEMP_SUFFIX);
+        if (io.exists(tempFile)) io.delete(tempFile);
+        try (FileIo.Channel channel = io.open(tempFile, FileIo.Mode.CREATE_NEW)) {
+            channel.write(
+                    ByteBuffer.wrap((line + "\n" + line).getBytes(StandardCharsets.ISO_8859_1)), 0);
+            channel.sync(true);
+        }
+        io.rename(tempFile, env.directory().resolve(POINTER_FILE));
+        io.syncDirectory(env.directory());
+    }
+
+    private void deleteStaleDatabases() throws IOException {
+        try (Stream<Path> entries = Files.list(env.directory())) {
+            for (Path entry : entries.toList()) {
+                String name = entry.getFileName().toString();
+                if (name.startsWith("db-") && !name.equals("db-" + lastDatabaseNumber)) {
+                    RocksDatabase.delete(entry);
+                }
+            }
+        }
+    }
+
+    private void requireUsable() {
+        if (closed) throw new StorageException.ClosedException("state store rocks");
+        StorageException failed = failure.get();
+        if (failed != null) throw failed;
+    }
+
+    /** After a failed write, or a failed read, nobody knows what is there. */
+    StorageException reportIfFatal(StorageException e) {
+        boolean permanent =
+                e instanceof StorageException.FatalException
+                        || e instanceof StorageException.CorruptionException;
+        if (permanent && failure.compareAndSet(null, e)) env.reportFailure(e);
+        return e;
+    }
+
+    @Override
+    public synchronized LogPosition applied() {
+        requireUsable();
+        return meta.applied();
+    }
+
+    @Override
+    public LogPosition durableApplied() {
+        requireUsable();
+        return durable;
+    }
+
+    @Override
+    public synchronized CompletableFuture<Void> commit(
+            WriteBatch batch, LogPosition position, Durability durability) {
+        requireUsable();
+        if (position.index() < meta.applied().index()) {
+            throw new IllegalArgumentException(
+                    "commit at index " + position.index() + " after " + meta.applied().index());
+        }
+        try (BatchWriter writer = new BatchWriter(database, meta)) {
+            writer.apply(batch);
+            meta = writer.write(position);
+        } catch (StorageException e) {
+            throw reportIfFatal(e);
+        }
+        if (durability == Durability.LAZY) return CompletableFuture.completedFuture(null);
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        RocksDatabase target = database;
+        target.retain();
+        flusher.execute(() -> flush(target, position, done));
+        return done;
+    }
+
+    private void flush(RocksDatabase target, LogPosition position, CompletableFuture<Void> done) {
+        long startNanos = System.nanoTime();
+        try {
+            target.flush();
+            markSynced(target, position);
+            env.observe(StorageEnv.Timing.STATE_COMMIT, System.nanoTime() - startNanos);
+            done.complete(null);
+        } catch (StorageException e) {
+            done.completeExceptionally(reportIfFatal(e));
+        } finally {
+            target.release();
+        }
+    }
+
+    /** On the flusher's thread: an interrupt of a caller must not close the file. */
+    private synchronized void markSynced(RocksDatabase target, LogPosition position) {
+        if (target != database) return;
+        try {
+            updatePointer(database, position);
+        } catch (IOException e) {
+            throw StorageException.of("cannot write " + POINTER_FILE + " in " + env.directory(), e);
+        }
+        durable = position;
+    }
+
+    @Override
+    public synchronized ReadView view() {
+        requireUsable();
+        return new RocksReadView(this, database, meta.applied());
+    }
+
+    @Override
+    public synchronized SnapshotInstaller beginInstall(LogPosition position) {
+        requireUsable();
+        if (installing) {
+            throw new IllegalStateException("another install is open; close it first");
+        }
+        lastDatabaseNumber++;
+        RocksDatabase target = openDatabase(lastDatabaseNumber);
+        installing = true;
+        return new RocksSnapshotInstaller(this, target, position);
+    }
+
+    synchronized void endInstall() {
+        installing = false;
+    }
+
+    /** Puts a filled and flushed database in the place of the present one. */
+    synchronized void replace(RocksDatabase installed, CommitMetadata installedMeta) {
+        requireUsable();
+        IoThread thread = new IoThread("rocks-install");
+        try {
+            thread.call(() -> {
+                try {
+                    updatePointer(installed, installedMeta.applied());
+                    return null;
+                } catch (IOException e) {
+                    throw reportIfFatal(
+                            StorageException.of("cannot install " + installed.path(), e));
+                }
+            });
+        } finally {
+            thread.shutdown();
+        }
+        RocksDatabase old = database;
+        database = installed;
+        meta = installedMeta;
+        durable = installedMeta.applied();
+        old.markForDeletion();
+        old.release();
+    }
+
+    static byte[] key(Keyspace keyspace, byte[] key) {
+        byte[] storedKey = new byte[2 + key.length];
+        storedKey[0] = 1;
+        storedKey[1] = (byte) keyspace.id();
+        System.arraycopy(key, 0, storedKey, 2, key.length);
+        return storedKey;
+    }
+
+    @Override
+    public synchronized long sizeOnDisk() {
+        requireUsable();
+        return database.sizeOnDisk();
+    }
+
+    @Override
+    public synchronized long sizeInUse() {
+        requireUsable();
+        return meta.liveBytes();
+    }
+
+    @Override
+    public void defragment() {
+        RocksDatabase target;
+        synchronized (this) {
+            requireUsable();
+            target = database;
+            target.retain();
+        }
+        try {
+            flusher.call(() -> {
+                LogPosition position = applied();
+                target.compact();
+                markSynced(target, position);
+                return null;
+            });
+        } catch (StorageException e) {
+            throw reportIfFatal(e);
+        } finally {
+            target.release();
+        }
+    }
+
+    @Override
+    public synchronized void verify() {
+        requireUsable();
+        try {
+            database.verify();
+        } catch (StorageException e) {
+            throw reportIfFatal(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        synchronized (this) {
+            if (closed) return;
+            closed = true;
+        }
+        flusher.shutdown();
+        database.release();
+        DirectoryLock.release(directoryLock);
+    }
+}

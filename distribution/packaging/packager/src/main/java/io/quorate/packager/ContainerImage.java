@@ -1,0 +1,178 @@
+package io.quorate.packager;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The container image, as {@code docker save} writes one: an OCI layout with Docker's older {@code
+ * manifest.json} beside it, and layers that are not compressed. It is laid out as etcd's (PK-06).
+ */
+final class ContainerImage {
+    /** The number that "distroless" images give their user without privileges. */
+    private static final int NONROOT_UID = 65532;
+
+    private static final String MEDIA_TYPE_PREFIX = "application/vnd.oci.image.";
+
+    private final StagingArea staging;
+    private final Recipe recipe;
+    private final Path layout;
+
+    private ContainerImage(StagingArea staging) {
+        this.staging = staging;
+        this.recipe = staging.recipe();
+        this.layout = staging.work().resolve("image");
+    }
+
+    /** A file of the layout, which is found by its checksum. */
+    private record Blob(String type, String sha256, long bytes) {
+        String digest() {
+            return "sha256:" + sha256;
+        }
+
+        String path() {
+            return "blobs/sha256/" + sha256;
+        }
+
+        Map<String, Object> descriptor() {
+            return Map.of("mediaType", MEDIA_TYPE_PREFIX + type, "digest", digest(), "size", bytes);
+        }
+    }
+
+    /** Packs the root of the stage, and returns the archive. */
+    static Path write(StagingArea staging) throws IOException {
+        return new ContainerImage(staging).write();
+    }
+
+    private Path write() throws IOException {
+        Files.createDirectories(layout.resolve("blobs/sha256"));
+        List<Blob> layers = layers();
+        Blob config = json("config.v1+json", config(layers));
+        writeIndex(json("manifest.v1+json", manifest(config, layers)));
+        List<String> paths = layers.stream().map(Blob::path).toList();
+        JsonFiles.write(
+                layout.resolve("manifest.json"),
+                List.of(
+                        Map.of(
+                                "Config",
+                                config.path(),
+                                "RepoTags",
+                                List.of(tag()),
+                                "Layers",
+                                paths)));
+        Path archive =
+                staging.artifacts()
+                        .resolve(
+                                staging.releaseName()
+                                        + "-linux-"
+                                        + JavaRuntime.architecture()
+                                        + "-image.tar");
+        ExternalTools.tar(archive, layout, "oci-layout", "index.json", "manifest.json", "blobs");
+        return archive;
+    }
+
+    /** What changes least comes first, so that releases share layers. */
+    private List<Blob> layers() throws IOException {
+        addSystemFiles(staging.root());
+        String home = "." + recipe.home();
+        return List.of(
+                layer(staging.root(), "--exclude=" + home + "/*", "."),
+                layer(
+                        volumes(),
+                        "--owner=" + NONROOT_UID,
+                        "--group=" + NONROOT_UID,
+                        "./etcd-data",
+                        "./var/lib/etcd"),
+                layer(staging.root(), home + "/runtime"),
+                layer(staging.root(), "--exclude=" + home + "/runtime", home));
+    }
+
+    private void addSystemFiles(Path root) throws IOException {
+        staging.linkCommands(root.resolve("usr/local/bin"));
+        FileTrees.write(
+                root.resolve("etc/passwd"),
+                "root:x:0:0::/:/bin/sh\netcd:x:%s:%s::/var/lib/etcd:/bin/sh\n"
+                        .formatted(NONROOT_UID, NONROOT_UID));
+        FileTrees.write(root.resolve("etc/group"), "root:x:0:\netcd:x:" + NONROOT_UID + ":\n");
+        Files.createDirectories(root.resolve("var/lib"));
+        FileTrees.normalize(root);
+        FileTrees.setMode(root.resolve("tmp"), 01777);
+    }
+
+    /** A new volume takes its owner from the folder that it is mounted on (PK-08). */
+    private Path volumes() throws IOException {
+        Path root = staging.work().resolve("volumes");
+        Path workingDirectory = Files.createDirectories(root.resolve("var/lib/etcd"));
+        // Manuals from the time when the working directory was / run "bin/sh" (SD-68).
+        Files.createSymbolicLink(workingDirectory.resolve("bin"), Path.of("/bin"));
+        FileTrees.setMode(workingDirectory, 0755);
+        FileTrees.setMode(Files.createDirectory(root.resolve("etcd-data")), 0700);
+        return root;
+    }
+
+    private Map<String, Object> config(List<Blob> layers) {
+        Map<String, String> labels = new HashMap<>();
+        labels.put("org.opencontainers.image.title", recipe.title());
+        labels.put("org.opencontainers.image.version", recipe.version());
+        labels.put("org.opencontainers.image.licenses", recipe.license());
+        recipe.support().ifPresent(text -> labels.put("org.opencontainers.image.authors", text));
+        Map<String, Object> process = new HashMap<>();
+        process.put("User", NONROOT_UID + ":" + NONROOT_UID);
+        process.put("Cmd", List.of("/usr/local/bin/etcd"));
+        process.put("WorkingDir", "/var/lib/etcd");
+        process.put("Env", List.of("PATH=/usr/local/bin:/usr/bin", "LANG=C.UTF-8"));
+        process.put("ExposedPorts", Map.of("2379/tcp", Map.of(), "2380/tcp", Map.of()));
+        process.put("Labels", labels);
+        List<String> digests = layers.stream().map(Blob::digest).toList();
+        return Map.ofEntries(
+                Map.entry("created", FileTrees.TIMESTAMP.toString()),
+                Map.entry("os", "linux"),
+                Map.entry("architecture", JavaRuntime.architecture()),
+                Map.entry("config", process),
+                Map.entry("rootfs", Map.of("type", "layers", "diff_ids", digests)));
+    }
+
+    private static Map<String, Object> manifest(Blob config, List<Blob> layers) {
+        return Map.ofEntries(
+                Map.entry("schemaVersion", 2),
+                Map.entry("mediaType", MEDIA_TYPE_PREFIX + "manifest.v1+json"),
+                Map.entry("config", config.descriptor()),
+                Map.entry("layers", layers.stream().map(Blob::descriptor).toList()));
+    }
+
+    private void writeIndex(Blob manifest) throws IOException {
+        Map<String, String> annotations = new HashMap<>();
+        annotations.put("org.opencontainers.image.ref.name", recipe.version());
+        // containerd keeps a name as it is written here, and looks a short one up in this form.
+        annotations.put("io.containerd.image.name", "docker.io/library/" + tag());
+        Map<String, Object> descriptor = new HashMap<>(manifest.descriptor());
+        descriptor.put("annotations", annotations);
+        JsonFiles.write(
+                layout.resolve("index.json"),
+                Map.of("schemaVersion", 2, "manifests", List.of(descriptor)));
+        JsonFiles.write(layout.resolve("oci-layout"), Map.of("imageLayoutVersion", "1.0.0"));
+    }
+
+    private String tag() {
+        return recipe.name() + ":" + recipe.version();
+    }
+
+    private Blob layer(Path root, String... tarArguments) throws IOException {
+        Path file = staging.work().resolve("blob");
+        ExternalTools.tar(file, root, tarArguments);
+        return store("layer.v1.tar", file);
+    }
+
+    private Blob json(String type, Object value) throws IOException {
+        return store(type, JsonFiles.write(staging.work().resolve("blob"), value));
+    }
+
+    private Blob store(String type, Path file) throws IOException {
+        Blob blob = new Blob(type, FileTrees.sha256(file), Files.size(file));
+        Files.move(file, layout.resolve(blob.path()));
+        return blob;
+    }
+}

@@ -1,0 +1,61 @@
+package io.quorate.packager;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/** Runs programs of this machine to their end. */
+final class ExternalTools {
+    private ExternalTools() {}
+
+    static Optional<Path> find(String program) {
+        return Arrays.stream(System.getenv().getOrDefault("PATH", "").split(":"))
+                .map(directory -> Path.of(directory, program))
+                .filter(Files::isExecutable)
+                .findFirst();
+    }
+
+    /**
+     * Writes an archive that does not show when or by which user it was made.
+     *
+     * @param arguments further options of GNU tar, then names in the folder
+     */
+    static void tar(Path archive, Path directory, String... arguments) throws IOException {
+        ProcessBuilder tar =
+                new ProcessBuilder("tar", "-cf", archive.toString(), "-C", directory.toString());
+        tar.command()
+                .addAll(List.of("--format=gnu", "--sort=name", "--mtime=" + FileTrees.TIMESTAMP));
+        tar.command().addAll(List.of("--owner=0", "--group=0", "--numeric-owner"));
+        tar.command().addAll(List.of(arguments));
+        run(tar);
+    }
+
+    static String run(String... command) throws IOException {
+        return run(new ProcessBuilder(command));
+    }
+
+    /**
+     * @return what the program printed, on both streams
+     * @throws PackagingException with that text, when it failed
+     */
+    static String run(ProcessBuilder command) throws IOException {
+        String name = Path.of(command.command().getFirst()).getFileName().toString();
+        Process process = command.redirectErrorStream(true).start();
+        process.getOutputStream().close();
+        try (InputStream in = process.getInputStream()) {
+            String output = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            if (process.waitFor() == 0) return output;
+            throw new PackagingException(
+                    name + " ended with " + process.exitValue() + ": " + output.strip());
+        } catch (InterruptedException e) {
+            process.destroy();
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while " + name + " ran", e);
+        }
+    }
+}

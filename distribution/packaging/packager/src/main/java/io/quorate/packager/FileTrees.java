@@ -1,0 +1,86 @@
+package io.quorate.packager;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Folders of files. All lists are sorted, and no walk follows a link to a folder. */
+final class FileTrees {
+    /** The time of every packed file. A start-up cache holds only while its jars keep theirs. */
+    static final Instant TIMESTAMP = Instant.parse("2026-01-01T00:00:00Z");
+
+    private FileTrees() {}
+
+    /** Where an absolute path is in another root. */
+    static Path resolveUnder(Path root, String absolute) {
+        return root.resolve(absolute.substring(1));
+    }
+
+    static List<Path> list(Path directory) throws IOException {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.sorted().toList();
+        }
+    }
+
+    static List<Path> files(Path tree) throws IOException {
+        return walk(tree).stream().filter(Files::isRegularFile).toList();
+    }
+
+    static List<Path> jars(Path tree) throws IOException {
+        return files(tree).stream().filter(file -> file.toString().endsWith(".jar")).toList();
+    }
+
+    static void copy(Path file, Path target) throws IOException {
+        Files.createDirectories(target.getParent());
+        Files.copy(file, target, StandardCopyOption.REPLACE_EXISTING);
+    }
+
+    static void write(Path file, String text) throws IOException {
+        Files.createDirectories(file.getParent());
+        Files.writeString(file, text);
+    }
+
+    static void delete(Path tree) throws IOException {
+        for (Path entry : walk(tree).reversed()) Files.delete(entry);
+    }
+
+    /** Gives all entries the one time, and modes that do not depend on the umask. */
+    static void normalize(Path tree) throws IOException {
+        for (Path entry : walk(tree)) {
+            if (Files.isSymbolicLink(entry)) continue;
+            setMode(entry, Files.isExecutable(entry) ? 0755 : 0644);
+            Files.setLastModifiedTime(entry, FileTime.from(TIMESTAMP));
+        }
+    }
+
+    static void setMode(Path entry, int mode) throws IOException {
+        Files.setAttribute(entry, "unix:mode", mode);
+    }
+
+    static String sha256(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            MessageDigest digest = MessageDigest.getInstance("SHA-256");
+            new DigestInputStream(in, digest).transferTo(OutputStream.nullOutputStream());
+            return HexFormat.of().formatHex(digest.digest());
+        } catch (NoSuchAlgorithmException e) {
+            throw new AssertionError("every JDK has SHA-256", e);
+        }
+    }
+
+    private static List<Path> walk(Path tree) throws IOException {
+        try (Stream<Path> entries = Files.walk(tree)) {
+            return entries.sorted().toList();
+        }
+    }
+}

@@ -1,0 +1,84 @@
+package io.quorate.packager;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Finds the packages of this machine that files are from, so that scanners know their versions. */
+final class HostPackages {
+    private static final Path DPKG_INFO_DIRECTORY = Path.of("/var/lib/dpkg/info");
+
+    private HostPackages() {}
+
+    /**
+     * Names the packages of the files, and puts their copyright and status into a root, where
+     * "distroless" images have them. A file that dpkg does not know is named with its checksum.
+     */
+    static List<SbomComponent> describe(Set<Path> files, Path root) throws IOException {
+        List<SbomComponent> components = new ArrayList<>();
+        Set<Path> unowned = new TreeSet<>(files);
+        for (Path list :
+                Files.isDirectory(DPKG_INFO_DIRECTORY)
+                        ? FileTrees.list(DPKG_INFO_DIRECTORY)
+                        : List.<Path>of()) {
+            String name = list.getFileName().toString();
+            if (!name.endsWith(".list")) continue;
+            Set<String> owned =
+                    new HashSet<>(Files.readAllLines(list, StandardCharsets.ISO_8859_1));
+            if (unowned.removeIf(file -> isOwned(file.toString(), owned))) {
+                components.add(describePackage(name.substring(0, name.lastIndexOf('.')), root));
+            }
+        }
+        for (Path file : unowned) {
+            components.add(SbomComponent.named("file", file.toString(), "").withHashOf(file));
+        }
+        return components;
+    }
+
+    /** Where /lib is a link to /usr/lib, dpkg may know a file by either name. */
+    private static boolean isOwned(String file, Set<String> owned) {
+        return owned.contains(file)
+                || file.startsWith("/usr/") && owned.contains(file.substring("/usr".length()));
+    }
+
+    private static SbomComponent describePackage(String id, Path root) throws IOException {
+        String status = ExternalTools.run("dpkg-query", "--status", id);
+        String name = field(status, "Package: ");
+        String version = field(status, "Version: ");
+        FileTrees.write(root.resolve("var/lib/dpkg/status.d").resolve(name), status);
+        Path copyright = Path.of("/usr/share/doc", name, "copyright");
+        if (Files.exists(copyright)) {
+            FileTrees.copy(copyright, FileTrees.resolveUnder(root, copyright.toString()));
+        }
+        String release = Files.readString(Path.of("/etc/os-release")).replace("\"", "");
+        String distro = field(release, "ID=");
+        String purl =
+                "pkg:deb/%s/%s@%s?arch=%s&distro=%s-%s"
+                        .formatted(
+                                distro,
+                                encode(name),
+                                encode(version),
+                                field(status, "Architecture: "),
+                                distro,
+                                field(release, "VERSION_ID="));
+        return SbomComponent.library(name, version, purl);
+    }
+
+    private static String encode(String text) {
+        return text.replace("+", "%2B");
+    }
+
+    private static String field(String lines, String prefix) {
+        return lines.lines()
+                .filter(line -> line.startsWith(prefix))
+                .map(line -> line.substring(prefix.length()))
+                .findFirst()
+                .orElse("");
+    }
+}

@@ -1,0 +1,135 @@
+package io.quorate.packager;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Makes the folder of a distribution out of ours, and has its own server judge the result. */
+final class InstallationAssembler {
+    /** Scripts that go when their module does. */
+    private static final Map<String, String> SCRIPTS_BY_MODULE =
+            Map.of(
+                    "distribution/etcdctl", "bin/etcdctl",
+                    "distribution/etcdutl", "bin/etcdutl",
+                    "distribution/packager", "bin/quorate-pack");
+
+    /** A flag that names a plugin, as {@code etcd --help} shows it with its default. */
+    private static final Pattern PLUGIN_FLAG =
+            Pattern.compile(
+                    "--(storage-log|storage-state|transport|discovery-plugin|audit-plugin) '([^"
+                            + " ']+)'");
+
+    private final Recipe recipe;
+    private final Path home;
+
+    private InstallationAssembler(Recipe recipe, Path home) {
+        this.recipe = recipe;
+        this.home = home;
+    }
+
+    /** Fills a new folder, and tells what is in it. */
+    static Sbom assemble(Path base, Recipe recipe, Path directory) throws IOException {
+        return new InstallationAssembler(recipe, directory).assemble(base);
+    }
+
+    private Sbom assemble(Path base) throws IOException {
+        Sbom baseSbom = Sbom.read(base);
+        copy(base);
+        removeModules(baseSbom);
+        for (String plugin : recipe.plugins()) install(plugin);
+        recipe.distribution().writeTo(home);
+        checkDefaults();
+        applyBranding();
+        Sbom sbom = baseSbom.forJars(recipe, FileTrees.jars(home));
+        sbom.write(home.resolve(Sbom.FILE));
+        Licenses.write(base, recipe, home);
+        return sbom;
+    }
+
+    /** The entry may end in {@code --sha256=HEX}, which plain HTTP requires. */
+    private void install(String plugin) throws IOException {
+        int checksum = plugin.lastIndexOf(" --sha256=");
+        if (checksum < 0) {
+            runEtcd("plugins", "install", plugin);
+        } else {
+            runEtcd(
+                    "plugins",
+                    "install",
+                    plugin.substring(0, checksum),
+                    plugin.substring(checksum + 1));
+        }
+    }
+
+    /** The base may have been used: its data, caches and plugins are not part of a product. */
+    private void copy(Path base) throws IOException {
+        List<Path> files =
+                new ArrayList<>(
+                        List.of(base.resolve("LICENSE"), base.resolve("plugins/README.md")));
+        for (String directory : List.of("bin", "conf")) {
+            files.addAll(FileTrees.files(base.resolve(directory)));
+        }
+        for (String directory : List.of("lib", "maven")) {
+            files.addAll(FileTrees.jars(base.resolve(directory)));
+        }
+        files.add(base.resolve("lib/jars.sha256"));
+        for (Path file : files) FileTrees.copy(file, home.resolve(base.relativize(file)));
+    }
+
+    private void removeModules(Sbom baseSbom) throws IOException {
+        ModuleRemover.remove(recipe.without(), baseSbom, home.resolve("lib"));
+        for (String module : recipe.without()) {
+            if (SCRIPTS_BY_MODULE.containsKey(module)) {
+                Files.deleteIfExists(home.resolve(SCRIPTS_BY_MODULE.get(module)));
+            }
+        }
+    }
+
+    /** The server itself refuses a default of the wrong form, also when it is asked for help. */
+    private void checkDefaults() throws IOException {
+        Matcher pluginFlag = PLUGIN_FLAG.matcher(runEtcd("--help"));
+        List<String> plugins = runEtcd("plugins").lines().map(line -> line.split(" ")[0]).toList();
+        while (pluginFlag.find()) {
+            if (plugins.contains(pluginFlag.group(2))) continue;
+            throw new PackagingException(
+                    "the default of --%s is \"%s\", but the plugins are %s; add it, or name another in defaults"
+                            .formatted(
+                                    pluginFlag.group(1),
+                                    pluginFlag.group(2),
+                                    String.join(", ", plugins)));
+        }
+    }
+
+    private void applyBranding() throws IOException {
+        Path unit = home.resolve("conf/etcd.service");
+        replaceLine(unit, "ExecStart=", recipe.home() + "/bin/etcd");
+        if (recipe.product().isPresent()) {
+            replaceLine(unit, "Description=", recipe.title().replace("%", "%%"));
+        }
+        replaceLine(
+                home.resolve("conf/compose.yml"),
+                "  image: ",
+                recipe.name() + ":" + recipe.version());
+    }
+
+    private static void replaceLine(Path file, String prefix, String value) throws IOException {
+        Files.write(
+                file,
+                Files.readAllLines(file).stream()
+                        .map(line -> line.startsWith(prefix) ? prefix + value : line)
+                        .toList());
+    }
+
+    private String runEtcd(String... args) throws IOException {
+        ProcessBuilder etcd = new ProcessBuilder(home.resolve("bin/etcd").toString());
+        etcd.command().addAll(List.of(args));
+        etcd.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        etcd.environment().put("QUORATE_AOT", "off");
+        etcd.environment().putIfAbsent("QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+        return ExternalTools.run(etcd.directory(recipe.directory().toFile()));
+    }
+}

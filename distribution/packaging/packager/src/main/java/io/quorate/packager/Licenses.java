@@ -1,0 +1,73 @@
+package io.quorate.packager;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
+
+/** The folder {@code licenses}: a list of all jars, the texts that they carry, and the vendor's. */
+final class Licenses {
+    private static final String LICENSE_ENTRY = "(META-INF/)?(LICENSE|NOTICE|LICENCE)[^/]*";
+
+    private Licenses() {}
+
+    static void write(Path base, Recipe recipe, Path home) throws IOException {
+        Path directory = Files.createDirectories(home.resolve("licenses"));
+        List<String> known = Files.readAllLines(base.resolve("licenses/README.md"));
+        Set<String> lines = new TreeSet<>();
+        for (Path jar : FileTrees.jars(home)) {
+            String prefix = "- " + jar.getFileName() + ": ";
+            String pluginLine =
+                    prefix
+                            + "part of "
+                            + home.relativize(jar.getParent())
+                            + "; see the texts in this folder";
+            lines.add(
+                    known.stream()
+                            .filter(line -> line.startsWith(prefix))
+                            .findFirst()
+                            .orElse(pluginLine));
+            extract(jar, directory);
+        }
+        for (Path licenseFile : recipe.licenseTexts()) {
+            Path target = directory.resolve(licenseFile.getFileName());
+            if (Files.exists(target) || target.endsWith("README.md")) {
+                throw new PackagingException(
+                        "licenses has a "
+                                + licenseFile.getFileName()
+                                + " already; rename "
+                                + licenseFile);
+            }
+            FileTrees.copy(licenseFile, target);
+        }
+        Files.writeString(
+                directory.resolve("README.md"),
+                "# Licenses\n\n%s %s: %s. Its libraries:\n\n%s\n"
+                        .formatted(
+                                recipe.title(),
+                                recipe.version(),
+                                recipe.license(),
+                                String.join("\n", lines)));
+    }
+
+    private static void extract(Path jar, Path directory) throws IOException {
+        String prefix = jar.getFileName().toString().replaceFirst("\\.jar$", "-");
+        try (JarFile file = new JarFile(jar.toFile())) {
+            for (JarEntry entry :
+                    file.stream()
+                            .filter(candidate -> candidate.getName().matches(LICENSE_ENTRY))
+                            .toList()) {
+                try (InputStream in = file.getInputStream(entry)) {
+                    Files.write(
+                            directory.resolve(prefix + entry.getName().replace("META-INF/", "")),
+                            in.readAllBytes());
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,133 @@
+package io.quorate.packager;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The {@code .deb} and the {@code .rpm}. They have the same files and do the same when they are
+ * installed; the resources beside this class say what. Each is written by its system's own tool.
+ */
+final class LinuxPackages {
+    private static final String CONFIG_FILE = "/etc/etcd/etcd.conf";
+    private static final Pattern PLACEHOLDER = Pattern.compile("@([a-z.]+)@");
+
+    private LinuxPackages() {}
+
+    static Path deb(StagingArea staging) throws IOException {
+        Path root = payload(staging, "deb");
+        Map<String, String> variables = templateVariables(staging.recipe());
+        variables.put("architecture", JavaRuntime.architecture().replace("ppc64le", "ppc64el"));
+        variables.put(
+                "kibibytes",
+                ExternalTools.run("du", "-sk", "--apparent-size", root.toString()).split("\t")[0]);
+        Path control = root.resolve("DEBIAN");
+        FileTrees.write(control.resolve("control"), renderTemplate("control", variables));
+        FileTrees.write(control.resolve("conffiles"), CONFIG_FILE + "\n");
+        FileTrees.normalize(control);
+        for (String script : List.of("preinst", "postinst", "prerm", "postrm")) {
+            FileTrees.write(control.resolve(script), renderTemplate(script, variables));
+            FileTrees.setMode(control.resolve(script), 0755);
+        }
+        Path file =
+                staging.artifacts()
+                        .resolve(
+                                String.join(
+                                                "_",
+                                                variables.get("name"),
+                                                variables.get("version"),
+                                                variables.get("architecture"))
+                                        + ".deb");
+        build(
+                "dpkg-deb",
+                "--root-owner-group",
+                "-Zzstd",
+                "-z3",
+                "--build",
+                root.toString(),
+                file.toString());
+        return file;
+    }
+
+    static Path rpm(StagingArea staging) throws IOException {
+        Path root = payload(staging, "rpm");
+        Map<String, String> variables = templateVariables(staging.recipe());
+        variables.replaceAll((_, text) -> text.replace("%", "%%"));
+        Path top = staging.work().resolve("rpmbuild");
+        Path spec = top.resolve("package.spec");
+        FileTrees.write(spec, renderTemplate("package.spec", variables));
+        build(
+                "rpmbuild",
+                "-bb",
+                "--define=_topdir " + top,
+                "--define=payload " + root,
+                spec.toString());
+        Path rpm = FileTrees.files(top.resolve("RPMS")).getFirst();
+        return Files.move(rpm, staging.artifacts().resolve(rpm.getFileName()));
+    }
+
+    private static Path payload(StagingArea staging, String name) throws IOException {
+        Path root = Files.createDirectory(staging.work().resolve(name));
+        ExternalTools.run(
+                "cp",
+                "--archive",
+                "--link",
+                staging.root().resolve("opt").toString(),
+                root.toString());
+        staging.linkCommands(root.resolve("usr/bin"));
+        FileTrees.copy(
+                staging.home().resolve("conf/etcd.service"),
+                root.resolve("usr/lib/systemd/system/etcd.service"));
+        Path configuration = FileTrees.resolveUnder(root, CONFIG_FILE);
+        FileTrees.copy(staging.home().resolve("conf/etcd.conf"), configuration);
+        FileTrees.normalize(root);
+        // It may come to hold passwords, and systemd reads it as root.
+        FileTrees.setMode(configuration, 0600);
+        return root;
+    }
+
+    private static Map<String, String> templateVariables(Recipe recipe) {
+        Map<String, String> variables = new HashMap<>();
+        variables.put("name", recipe.name());
+        // Both systems sort 1.0~rc1 before 1.0, which is what 1.0-rc1 means.
+        variables.put("version", recipe.version().replace('-', '~'));
+        variables.put("title", recipe.title());
+        variables.put("support", recipe.support().orElse("The makers of " + recipe.title()));
+        variables.put("license", recipe.license());
+        return variables;
+    }
+
+    /** A resource in which {@code @word@} stands for a word, and {@code @file.sh@} for a script. */
+    static String renderTemplate(String resource, Map<String, String> variables) {
+        return PLACEHOLDER
+                .matcher(resource(resource))
+                .replaceAll(match -> {
+                    String name = match.group(1);
+                    return Matcher.quoteReplacement(
+                            name.endsWith(".sh") ? resource(name).strip() : variables.get(name));
+                });
+    }
+
+    private static String resource(String name) {
+        try (InputStream in = LinuxPackages.class.getResourceAsStream(name)) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void build(String... command) throws IOException {
+        ProcessBuilder tool = new ProcessBuilder(command);
+        tool.environment()
+                .put("SOURCE_DATE_EPOCH", Long.toString(FileTrees.TIMESTAMP.getEpochSecond()));
+        ExternalTools.run(tool);
+    }
+}

@@ -1,0 +1,67 @@
+package io.quorate.packager;
+
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagType;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.flag.UsageException;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+
+/** {@code bin/quorate-pack}. */
+public final class Main {
+    private static final String USAGE =
+            """
+            Usage: quorate-pack FILE [--into DIR] [--formats LIST]
+
+            Makes the distribution that FILE describes out of the installation that this command is in.
+
+              --into DIR       where the results go (default dist)
+              --formats LIST   some of tarball,with-runtime,image,deb,rpm
+                               (default all that this machine has the tools for)
+            """;
+    private static final List<Flag> FLAGS =
+            List.of(
+                    Flag.of("into", FlagType.STRING, "dist", ""),
+                    Flag.of("formats", FlagType.STRINGS, "", ""),
+                    Flag.bool("help", "").withShorthand("h"));
+
+    private Main() {}
+
+    /** Ends with 0, with 1 when the distribution cannot be made, with 2 for a bad command line. */
+    public static void main(String[] arguments) {
+        System.exit(run(List.of(arguments)));
+    }
+
+    private static int run(List<String> arguments) {
+        try {
+            FlagValues flags = FlagValues.parse(FLAGS, arguments);
+            if (flags.getBoolean("help")) {
+                System.out.print(USAGE);
+                return 0;
+            }
+            if (flags.arguments().size() != 1) throw new UsageException("name one file");
+            Path base = Path.of(System.getProperty("quorate.home"));
+            Recipe recipe =
+                    Recipe.read(Path.of(flags.arguments().getFirst()), Sbom.read(base).version());
+            Set<PackageFormat> formats = PackageFormat.select(flags.getList("formats"), Main::log);
+            new Packager(base, recipe, Main::log).pack(formats, Path.of(flags.getString("into")));
+            return 0;
+        } catch (UsageException e) {
+            log(e.getMessage() + "\n" + USAGE);
+            return 2;
+        } catch (PackagingException e) {
+            log(e.getMessage());
+            return 1;
+        } catch (IOException e) {
+            log(e.toString());
+            return 1;
+        }
+    }
+
+    private static void log(String line) {
+        System.err.println("quorate-pack: " + line);
+    }
+}

@@ -1,0 +1,85 @@
+package io.quorate.packager;
+
+import java.io.IOException;
+import java.lang.module.ModuleDescriptor;
+import java.lang.module.ModuleFinder;
+import java.lang.module.ModuleReference;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * Takes modules out of {@code lib}, with the libraries that only they need. Maven's graph says
+ * which those are, since the descriptors of automatic modules name no needs.
+ */
+final class ModuleRemover {
+    private static final String ARTIFACT_PREFIX = "quorate-";
+    private static final String SERVER_MODULE = "distribution/etcd";
+
+    private ModuleRemover() {}
+
+    /**
+     * @param names folders of our sources, such as {@code backends/xodus}
+     * @throws PackagingException for a module that is not there, or that a remaining one requires
+     */
+    static void remove(List<String> names, Sbom sbom, Path lib) throws IOException {
+        if (names.isEmpty()) return;
+        if (names.contains(SERVER_MODULE)) {
+            throw new PackagingException(SERVER_MODULE + " is the server itself; keep it");
+        }
+        Map<String, Path> jars = new HashMap<>();
+        Map<String, String> refsByModule = new TreeMap<>();
+        for (SbomComponent component : sbom.components()) {
+            if (!Files.exists(lib.resolve(component.jarName()))) continue;
+            jars.put(component.ref(), lib.resolve(component.jarName()));
+            if (component.name().startsWith(ARTIFACT_PREFIX)) {
+                refsByModule.put(
+                        component.name().substring(ARTIFACT_PREFIX.length()).replaceFirst("-", "/"),
+                        component.ref());
+            }
+        }
+        Set<String> excluded = new HashSet<>();
+        for (String name : names) {
+            if (!refsByModule.containsKey(name)) {
+                throw PackagingException.unknown("module", name, refsByModule.keySet());
+            }
+            excluded.add(refsByModule.get(name));
+        }
+        Set<String> removable = sbom.transitiveClosure(excluded, jars::containsKey);
+        List<String> retained =
+                jars.keySet().stream().filter(ref -> !removable.contains(ref)).toList();
+        Predicate<String> keepable = ref -> jars.containsKey(ref) && !excluded.contains(ref);
+        removable.removeAll(sbom.transitiveClosure(retained, keepable));
+        removable.removeAll(
+                sbom.transitiveClosure(sbom.dependenciesOf(sbom.product().ref()), keepable));
+        for (String ref : removable) Files.delete(jars.get(ref));
+        checkRequiredModules(lib);
+    }
+
+    private static void checkRequiredModules(Path lib) {
+        ModuleFinder remaining = ModuleFinder.of(lib);
+        ModuleFinder all = ModuleFinder.compose(remaining, ModuleFinder.ofSystem());
+        Set<String> unsatisfied = new TreeSet<>();
+        for (ModuleReference module : remaining.findAll()) {
+            for (ModuleDescriptor.Requires dependency : module.descriptor().requires()) {
+                boolean optional =
+                        dependency.modifiers().contains(ModuleDescriptor.Requires.Modifier.STATIC);
+                if (!optional && all.find(dependency.name()).isEmpty()) {
+                    unsatisfied.add(module.descriptor().name() + " requires " + dependency.name());
+                }
+            }
+        }
+        if (!unsatisfied.isEmpty()) {
+            throw new PackagingException(
+                    String.join(", ", unsatisfied)
+                            + "; keep that module, or leave out those that require it too");
+        }
+    }
+}

@@ -1,0 +1,46 @@
+package io.quorate.packager;
+
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** What can be made of a distribution, and the program that it takes beside GNU tar. */
+enum PackageFormat {
+    TARBALL("gzip"),
+    WITH_RUNTIME("gzip"),
+    IMAGE("ldd"),
+    DEB("dpkg-deb"),
+    RPM("rpmbuild");
+
+    private final String tool;
+
+    PackageFormat(String tool) {
+        this.tool = tool;
+    }
+
+    /**
+     * The named formats, or for no names all that this machine can make.
+     *
+     * @param log is told of each format that is left out
+     */
+    static Set<PackageFormat> select(List<String> names, Consumer<String> log) {
+        List<String> known = Arrays.stream(values()).map(PackageFormat::cliName).toList();
+        Set<PackageFormat> selected = EnumSet.noneOf(PackageFormat.class);
+        for (String name : names.isEmpty() ? known : names) {
+            if (!known.contains(name)) throw PackagingException.unknown("format", name, known);
+            PackageFormat format = values()[known.indexOf(name)];
+            String message = "no " + name + " is made; install " + format.tool + " for it";
+            if (ExternalTools.find(format.tool).isPresent()) selected.add(format);
+            else if (names.isEmpty()) log.accept(message);
+            else throw new PackagingException(message);
+        }
+        return selected;
+    }
+
+    private String cliName() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}

@@ -1,0 +1,126 @@
+package io.quorate.packager;
+
+import io.quorate.api.common.JsonReader;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * A software bill of materials in CycloneDX's JSON. The first one is made by Maven; that of each
+ * result is derived from it and from the files that are really there.
+ *
+ * @param dependencies for the reference of a component, those of the components that it depends on
+ */
+record Sbom(
+        SbomComponent product,
+        List<SbomComponent> components,
+        Map<String, List<String>> dependencies) {
+    /** Where an installation has its own. */
+    static final String FILE = "sbom.cdx.json";
+
+    @SuppressWarnings("unchecked") // the schema of CycloneDX fixes these types
+    static Sbom read(Path home) throws IOException {
+        if (!Files.exists(home.resolve(FILE))) {
+            throw new PackagingException(
+                    home
+                            + " has no "
+                            + FILE
+                            + "; use the command of a tarball, which `mvn package` makes");
+        }
+        var json = (Map<String, Object>) JsonReader.parse(Files.readString(home.resolve(FILE)));
+        var metadata = (Map<String, Map<String, Object>>) json.get("metadata");
+        var components = (List<Map<String, Object>>) json.get("components");
+        Map<String, List<String>> dependencies = new HashMap<>();
+        for (var entry : (List<Map<String, Object>>) json.get("dependencies")) {
+            dependencies.put(
+                    (String) entry.get("ref"),
+                    (List<String>) entry.getOrDefault("dependsOn", List.of()));
+        }
+        return new Sbom(
+                new SbomComponent(metadata.get("component")),
+                components.stream().map(SbomComponent::new).toList(),
+                dependencies);
+    }
+
+    String version() {
+        return product.version();
+    }
+
+    List<String> dependenciesOf(String ref) {
+        return dependencies.getOrDefault(ref, List.of());
+    }
+
+    /** Components with all that they need, on paths through the allowed ones alone. */
+    Set<String> transitiveClosure(Collection<String> roots, Predicate<String> allowed) {
+        Set<String> reached = new HashSet<>();
+        List<String> pending = new ArrayList<>(roots);
+        while (!pending.isEmpty()) {
+            String ref = pending.removeLast();
+            if (allowed.test(ref) && reached.add(ref)) pending.addAll(dependenciesOf(ref));
+        }
+        return reached;
+    }
+
+    /** The bill of a product that has these jars and no others. */
+    Sbom forJars(Recipe recipe, List<Path> jars) throws IOException {
+        Map<String, SbomComponent> present = new TreeMap<>();
+        for (Path jar : jars) {
+            SbomComponent component = JarMetadata.describe(jar, components);
+            present.put(component.ref(), component);
+        }
+        Map<String, List<String>> graph = new HashMap<>(dependencies);
+        graph.keySet().retainAll(present.keySet());
+        graph.replaceAll((_, refs) -> refs.stream().filter(present::containsKey).toList());
+        Set<String> direct = new TreeSet<>(present.keySet());
+        graph.values().forEach(direct::removeAll);
+        dependenciesOf(product.ref()).stream().filter(present::containsKey).forEach(direct::add);
+        SbomComponent application =
+                SbomComponent.named("application", recipe.name(), recipe.version())
+                        .withLicense(recipe.license());
+        graph.put(application.ref(), List.copyOf(direct));
+        return new Sbom(application, List.copyOf(present.values()), graph);
+    }
+
+    /** This bill with more components that the product itself needs. */
+    Sbom with(List<SbomComponent> additional) {
+        Map<String, List<String>> graph = new HashMap<>(dependencies);
+        graph.put(
+                product.ref(),
+                Stream.concat(
+                                dependenciesOf(product.ref()).stream(),
+                                additional.stream().map(SbomComponent::ref))
+                        .toList());
+        return new Sbom(
+                product, Stream.concat(components.stream(), additional.stream()).toList(), graph);
+    }
+
+    void write(Path file) throws IOException {
+        var graph =
+                dependencies.keySet().stream()
+                        .sorted()
+                        .map(ref -> Map.of("ref", ref, "dependsOn", dependenciesOf(ref)))
+                        .toList();
+        var componentFields = components.stream().map(SbomComponent::fields).toList();
+        JsonFiles.write(
+                file,
+                Map.ofEntries(
+                        Map.entry("bomFormat", "CycloneDX"),
+                        Map.entry("specVersion", "1.6"),
+                        Map.entry("version", 1),
+                        Map.entry("metadata", Map.of("component", product.fields())),
+                        Map.entry("components", componentFields),
+                        Map.entry("dependencies", graph)));
+    }
+}

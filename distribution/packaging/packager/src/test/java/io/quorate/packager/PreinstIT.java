@@ -1,0 +1,40 @@
+package io.quorate.packager;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+
+/** The first script of the {@code .deb}, with the real dpkg-query on a database of one package. */
+class PreinstIT {
+    @TempDir Path database;
+
+    @ParameterizedTest
+    @CsvSource({
+        "install, etcd-server, deinstall ok config-files, 1",
+        "install, etcd-server, purge ok not-installed, 0",
+        "install, etcd-client, deinstall ok config-files, 0",
+        "upgrade, etcd-server, deinstall ok config-files, 0"
+    })
+    void installFailsWhileEtcdServerAwaitsPurge(
+            String action, String name, String status, int expectedExitCode) throws Exception {
+        assumeTrue(Files.exists(Path.of("/usr/bin/dpkg-query")), "no dpkg");
+        Files.writeString(
+                database.resolve("status"),
+                "Package: %s\nStatus: %s\nVersion: 1\nArchitecture: all\n".formatted(name, status));
+        String script = LinuxPackages.renderTemplate("preinst", Map.of("name", "own"));
+        var builder = new ProcessBuilder("sh", "-c", script, "preinst", action);
+        builder.environment().put("DPKG_ADMINDIR", database.toString());
+
+        Process preinst = builder.start();
+        String stderr = preinst.errorReader().readAllAsString();
+        assertEquals(expectedExitCode, preinst.waitFor(), stderr);
+        assertEquals(expectedExitCode != 0, stderr.contains("apt-get purge etcd-server"), stderr);
+    }
+}

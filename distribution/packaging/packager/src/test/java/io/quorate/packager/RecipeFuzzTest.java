@@ -1,0 +1,87 @@
+package io.quorate.packager;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.quorate.cli.system.DistributionConfig;
+import io.quorate.fuzz.FuzzInputs;
+import io.quorate.fuzz.FuzzTarget;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/** Fuzz targets for the packager's recipe and the {@code distribution.conf} made from it. */
+class RecipeFuzzTest {
+    private final Path directory = FuzzInputs.scratchDirectory();
+
+    @FuzzTarget(
+            rejects = {PackagingException.class, IOException.class},
+            maxLength = 1024,
+            saveGenerated = false)
+    void recipe(byte[] input) throws IOException {
+        Recipe.read(Files.write(directory.resolve("recipe.yaml"), input), "0.7.0").distribution();
+    }
+
+    static List<String> recipeSeeds() {
+        return List.of(
+                """
+                name: acme-store
+                product: "Acme\\x20Store"
+                version: 1.10-rc.1
+                license-texts: ["recipe.yaml"]
+                without:
+                  - !!str backends/xodus
+                defaults:
+                  listen-client-urls: &urls [http://a:1, 'http://b:1']
+                  advertise-client-urls: *urls
+                  storage-setting: [rocks.a=1, rocks.b=2]
+                """);
+    }
+
+    @Test
+    void longNameAndVersionDoNotOverflowTheStack() throws IOException {
+        recipe(("name: aa" + "-a".repeat(50_000)).getBytes(UTF_8));
+        recipe(("name: aa\nversion: 1" + ".1".repeat(50_000)).getBytes(UTF_8));
+    }
+
+    @Test
+    void invalidLicensePathIsRejected() {
+        assertRejected("license-texts: \"a\\0\"", "license-texts");
+    }
+
+    @Test
+    void deepNestingAndNestedAliasesAreRejectedBeforeLoading() {
+        assertRejected("plugins: " + "[".repeat(101) + "]".repeat(101), "levels deep");
+        assertRejected("plugins: &a [a]\nwithout: &b [*a]", "alias");
+    }
+
+    private void assertRejected(String lines, String reason) {
+        byte[] input = ("name: acme\n" + lines).getBytes(UTF_8);
+        String message = assertThrows(PackagingException.class, () -> recipe(input)).getMessage();
+        assertTrue(message.contains(reason), message);
+    }
+
+    @FuzzTarget(rejects = IOException.class, maxLength = 512)
+    void distributionConf(byte[] input) throws IOException {
+        Path file = directory.resolve(DistributionConfig.FILE);
+        Files.createDirectories(file.getParent());
+        Files.write(file, input);
+        DistributionConfig read = DistributionConfig.load(Optional.of(directory));
+        read.writeTo(directory);
+        assertEquals(
+                read, assertDoesNotThrow(() -> DistributionConfig.load(Optional.of(directory))));
+    }
+
+    static List<String> distributionConfSeeds() {
+        return List.of("# comment\n\nProduct: Acme 1.0\n--storage-setting=rocks.a=1\n");
+    }
+}

@@ -1,0 +1,74 @@
+package io.quorate.packager;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.system.DistributionConfig;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/** The file that describes a distribution. */
+class RecipeTest {
+    @TempDir Path directory;
+
+    @Test
+    void nameOnlyRecipeUsesBaseVersionAndNoDefaults() throws IOException {
+        Recipe recipe = read("name: acme");
+        assertEquals("0.7.0", recipe.version());
+        assertEquals(DistributionConfig.EMPTY, recipe.distribution());
+    }
+
+    @Test
+    void labelsAndDefaultsRoundTripThroughDistributionConf() throws IOException {
+        Recipe recipe =
+                read(
+                        """
+                        name: acme
+                        product: Acme Store
+                        version: 1.10
+                        support: help@acme.example
+                        defaults:
+                          log-outputs: [stderr, acme.log]
+                          storage-setting: [rocks.a=1, rocks.b=2]
+                        """);
+        Files.createDirectory(directory.resolve("lib"));
+        recipe.distribution().writeTo(directory);
+        DistributionConfig loaded = DistributionConfig.load(Optional.of(directory));
+        assertEquals(
+                List.of("Product: Acme Store 1.10", "Support: help@acme.example"), loaded.labels());
+        assertEquals(List.of("stderr,acme.log"), loaded.values("log-outputs"));
+        assertEquals(List.of("rocks.a=1", "rocks.b=2"), loaded.values("storage-setting"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "version: 1 | it must look like acme-store",
+                "name: Acme Store | it must look like acme-store",
+                "{name: acme, version: v1} | it must look like 1.2.0",
+                "{name: acme, licence: MIT} | did you mean \"license\"?",
+                "{name: acme, product: \"a\\nb\"} | product must be one line",
+                "{name: acme, defaults: [a]} | defaults must have lines",
+                "{name: acme, license-texts: [EULA]} | EULA, which is no file",
+                "{name: acme, name: other} | duplicate key"
+            })
+    void invalidRecipeIsRejected(String yaml, String expected) {
+        String message = assertThrows(PackagingException.class, () -> read(yaml)).getMessage();
+        assertTrue(message.contains(expected), message);
+    }
+
+    private Recipe read(String yaml) throws IOException {
+        return Recipe.read(Files.writeString(directory.resolve("acme.yml"), yaml), "0.7.0");
+    }
+}

@@ -1,0 +1,247 @@
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.MessageDigest;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Executors;
+import java.util.function.Predicate;
+import java.util.jar.JarFile;
+import java.util.jar.Manifest;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
+
+/**
+ * Turns the folder with the jars into the distribution: scripts and configuration beside {@code
+ * lib}, the licenses of all jars, and the AOT cache of this place. Its own {@code quorate-pack}
+ * then makes the tarballs, the image and the packages.
+ *
+ * <p>The last argument is {@code all} for every format, {@code tarball} for the plain tarball only,
+ * or {@code folder} for the directory alone, without AOT caches.
+ */
+public final class Assemble {
+    /** The programs that start from a cache, each with its script and the word that chooses it. */
+    private static final Map<String, List<String>> CACHED_PROGRAMS =
+            Map.of(
+                    "etcd", List.of("etcd"),
+                    "etcd-gateway", List.of("etcd", "gateway"),
+                    "etcdctl", List.of("etcdctl"));
+
+    public static void main(String[] args) throws Exception {
+        Path skeleton = Path.of(args[0]);
+        Path home = Path.of(args[1]);
+        Path license = Path.of(args[2]);
+        String recipe = args[3];
+        FileTime time = FileTime.from(Instant.parse(args[4]));
+        copyTree(skeleton, home);
+        try (Stream<Path> scripts = Files.list(home.resolve("bin"))) {
+            for (Path script : scripts.toList()) makeExecutable(script);
+        }
+        Files.copy(license, home.resolve("LICENSE"), StandardCopyOption.REPLACE_EXISTING);
+        writeLicenses(
+                List.of(home.resolve("lib"), home.resolve("maven")), home.resolve("licenses"));
+        for (Path jar : jars(home.resolve("lib"))) removeSignature(jar);
+        writeJarsChecksum(home.resolve("lib"));
+        for (Path file : files(home)) Files.setLastModifiedTime(file, time);
+        if (args[5].equals("folder")) return;
+
+        pack(home, recipe, args[5].equals("all"));
+        recordCaches(home);
+    }
+
+    /**
+     * Rewrites a signed jar without its signature. The JVM verifies every signed jar on the module
+     * path at each start, used or not, which takes about 0.3 s for Bouncy Castle.
+     */
+    private static void removeSignature(Path jar) throws IOException {
+        Predicate<ZipEntry> isSignature =
+                entry -> entry.getName().matches("META-INF/[^/]+\\.(SF|RSA|DSA|EC)");
+        Path unsigned = jar.resolveSibling(jar.getFileName() + ".tmp");
+        try (JarFile in = new JarFile(jar.toFile(), false)) {
+            if (in.stream().noneMatch(isSignature)) return;
+            Manifest manifest = in.getManifest();
+            manifest.getEntries().clear();
+            try (var out =
+                    new ZipOutputStream(
+                            new BufferedOutputStream(Files.newOutputStream(unsigned)))) {
+                for (ZipEntry entry : in.stream().filter(isSignature.negate()).toList()) {
+                    ZipEntry copy = new ZipEntry(entry.getName());
+                    copy.setTimeLocal(entry.getTimeLocal());
+                    out.putNextEntry(copy);
+                    if (entry.getName().equals(JarFile.MANIFEST_NAME)) manifest.write(out);
+                    else in.getInputStream(entry).transferTo(out);
+                }
+            }
+        }
+        Files.move(unsigned, jar, StandardCopyOption.REPLACE_EXISTING);
+    }
+
+    /** Tells the scripts that jars have changed which are as old, and named, as those before. */
+    private static void writeJarsChecksum(Path lib) throws Exception {
+        MessageDigest digest = MessageDigest.getInstance("SHA-256");
+        for (Path jar : jars(lib)) digest.update(Files.readAllBytes(jar));
+        Files.writeString(
+                lib.resolve("jars.sha256"), HexFormat.of().formatHex(digest.digest()) + "\n");
+    }
+
+    private static List<Path> jars(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.filter(file -> file.toString().endsWith(".jar")).sorted().toList();
+        }
+    }
+
+    private static void copyTree(Path from, Path to) throws IOException {
+        try (Stream<Path> tree = Files.walk(from)) {
+            for (Path file : tree.toList()) {
+                Path target = to.resolve(from.relativize(file).toString());
+                if (Files.isDirectory(file)) Files.createDirectories(target);
+                else Files.copy(file, target, StandardCopyOption.REPLACE_EXISTING);
+            }
+        }
+    }
+
+    private static void makeExecutable(Path file) throws IOException {
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
+    }
+
+    private static List<Path> files(Path home) throws IOException {
+        try (Stream<Path> tree = Files.walk(home)) {
+            return tree.filter(Files::isRegularFile).toList();
+        }
+    }
+
+    /**
+     * One list of all jars with the license each names, and the license texts that the jars carry.
+     */
+    private static void writeLicenses(List<Path> directories, Path licenses) throws IOException {
+        Files.createDirectories(licenses);
+        Map<String, String> licenseByJar = new TreeMap<>();
+        for (Path directory : directories) {
+            for (Path jar : jars(directory)) {
+                String jarName = jar.getFileName().toString();
+                try (JarFile file = new JarFile(jar.toFile())) {
+                    String declared =
+                            file.getManifest() == null
+                                    ? null
+                                    : file.getManifest()
+                                            .getMainAttributes()
+                                            .getValue("Bundle-License");
+                    licenseByJar.put(
+                            jarName,
+                            declared == null
+                                    ? KNOWN_LICENSES.getOrDefault(
+                                            namePrefix(jarName), "see the jar")
+                                    : declared);
+                    for (ZipEntry entry : file.stream().toList()) {
+                        if (!entry.getName().matches("(META-INF/)?(LICENSE|NOTICE|LICENCE)[^/]*")) {
+                            continue;
+                        }
+                        String text =
+                                jarName.replace(".jar", "")
+                                        + "-"
+                                        + entry.getName().replaceAll(".*/", "");
+                        try (InputStream in = file.getInputStream(entry)) {
+                            Files.copy(
+                                    in,
+                                    licenses.resolve(text),
+                                    StandardCopyOption.REPLACE_EXISTING);
+                        }
+                    }
+                }
+            }
+        }
+        StringBuilder list =
+                new StringBuilder("# Libraries in this distribution and their licenses\n\n");
+        licenseByJar.forEach((jar, text) ->
+                list.append("- ").append(jar).append(": ").append(text).append('\n'));
+        Files.writeString(licenses.resolve("README.md"), list);
+    }
+
+    /** Licenses of jars whose manifest names none, by the jar's name up to its version. */
+    private static final Map<String, String> KNOWN_LICENSES =
+            new TreeMap<>(
+                    Map.ofEntries(
+                            Map.entry("quorate", "Apache-2.0"),
+                            Map.entry("helidon", "Apache-2.0"),
+                            Map.entry("context", "Apache-2.0"),
+                            Map.entry("standalone", "Apache-2.0"),
+                            Map.entry("jcl", "Apache-2.0"),
+                            Map.entry("grpc", "Apache-2.0"),
+                            Map.entry("protobuf", "BSD-3-Clause"),
+                            Map.entry("proto", "Apache-2.0"),
+                            Map.entry("guava", "Apache-2.0"),
+                            Map.entry("failureaccess", "Apache-2.0"),
+                            Map.entry("listenablefuture", "Apache-2.0"),
+                            Map.entry("gson", "Apache-2.0"),
+                            Map.entry("perfmark", "Apache-2.0"),
+                            Map.entry("annotations", "Apache-2.0"),
+                            Map.entry("animal", "MIT"),
+                            Map.entry("error_prone_annotations", "Apache-2.0"),
+                            Map.entry("j2objc", "Apache-2.0"),
+                            Map.entry("kotlin", "Apache-2.0"),
+                            Map.entry("slf4j", "MIT"),
+                            Map.entry("bcpkix", "MIT"),
+                            Map.entry("bcprov", "MIT"),
+                            Map.entry("bcutil", "MIT"),
+                            Map.entry("jspecify", "Apache-2.0"),
+                            Map.entry("jsr305", "BSD-3-Clause"),
+                            Map.entry("httpcore5", "Apache-2.0"),
+                            Map.entry("snakeyaml", "Apache-2.0"),
+                            Map.entry("spring", "Apache-2.0"),
+                            Map.entry("jakarta.inject", "Apache-2.0")));
+
+    private static String namePrefix(String jar) {
+        return jar.replaceAll("-.*", "").replaceAll("\\.jar$", "");
+    }
+
+    private static void pack(Path home, String recipe, boolean allFormats) throws Exception {
+        if (!Files.exists(home.resolve("sbom.cdx.json"))) {
+            System.err.println("Nothing is packed: Maven makes no SBOM while it is offline.");
+            return;
+        }
+        List<String> command = new ArrayList<>();
+        command.addAll(List.of(home + "/bin/quorate-pack", recipe, "--into=" + home.getParent()));
+        if (!allFormats) command.add("--formats=tarball");
+        run(command, Map.of("JAVA_HOME", System.getProperty("java.home")));
+    }
+
+    /**
+     * Records the AOT caches of the directory. A program whose recording fails runs without one.
+     */
+    private static void recordCaches(Path home) throws Exception {
+        Map<String, String> environment =
+                Map.of("JAVA_HOME", System.getProperty("java.home"), "QUORATE_AOT", "record");
+        try (var recordings = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (var tool : CACHED_PROGRAMS.entrySet()) {
+                Files.deleteIfExists(home.resolve("lib/" + tool.getKey() + ".aot.stamp"));
+                List<String> command = new ArrayList<>(tool.getValue());
+                command.set(0, home.resolve("bin/" + command.getFirst()).toString());
+                recordings.execute(() -> {
+                    try {
+                        run(command, environment);
+                    } catch (IOException | InterruptedException e) {
+                        System.err.println(e.getMessage());
+                    }
+                });
+            }
+        }
+    }
+
+    private static void run(List<String> command, Map<String, String> environment)
+            throws IOException, InterruptedException {
+        ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
+        builder.environment().putAll(environment);
+        int exit = builder.start().waitFor();
+        if (exit != 0) throw new IOException(String.join(" ", command) + " ended with " + exit);
+    }
+}

@@ -1,9 +1,0 @@
-/** {@code etcd plugins}: lists, installs, verifies and removes plugins. */
-module io.quorate.plugins {
-    requires io.quorate.api.text;
-    requires transitive io.quorate.cli;
-    requires io.quorate.engine.server;
-    requires java.net.http;
-
-    exports io.quorate.plugins;
-}

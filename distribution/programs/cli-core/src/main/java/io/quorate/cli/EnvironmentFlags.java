@@ -1,0 +1,64 @@
+package io.quorate.cli;
+
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.flag.FlagVariables;
+import io.quorate.cli.flag.UsageException;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.LogLine;
+
+import java.time.Instant;
+import java.util.Map;
+import java.util.Set;
+
+/** Flags of a tool from its variables (CT-03). */
+public final class EnvironmentFlags {
+    private EnvironmentFlags() {}
+
+    /**
+     * The command's values with those of the variables for the flags it inherits. A value that is
+     * not of its flag's type is passed over; a variable that names no flag is warned of.
+     *
+     * @param prefix of the tool's variables, such as {@code ETCDCTL}
+     * @param otherVariables variables that are read elsewhere
+     * @throws ExitException with code 1 where a flag and its variable are both set
+     */
+    public static FlagValues apply(
+            Invocation invocation, String prefix, Set<String> otherVariables) {
+        FlagVariables<Flag> variables =
+                FlagVariables.of(
+                        invocation.environment(),
+                        prefix,
+                        invocation.inheritedFlags(),
+                        flag -> invocation.flags().isSet(flag.name()),
+                        otherVariables);
+        variables
+                .unknown()
+                .forEach((name, value) ->
+                        log(
+                                invocation,
+                                "warn",
+                                "unrecognized environment variable",
+                                name + "=" + value));
+        variables
+                .conflict()
+                .ifPresent(name -> {
+                    log(invocation, "fatal", FlagVariables.CONFLICT_MESSAGE, name);
+                    throw ExitException.silently(ExitException.ERROR);
+                });
+        FlagValues values = invocation.flags();
+        for (Map.Entry<Flag, String> entry : variables.values().entrySet()) {
+            try {
+                values = values.with(entry.getKey(), entry.getValue());
+            } catch (UsageException ignoredAsEtcdctlDoes) {
+                continue;
+            }
+        }
+        return values;
+    }
+
+    private static void log(Invocation invocation, String level, String message, String variable) {
+        LogLine line = new LogLine(level, Instant.now(), "", "cli/Environment.java", message);
+        invocation.terminal().printlnErr(line.with("environment-variable", variable).toString());
+    }
+}

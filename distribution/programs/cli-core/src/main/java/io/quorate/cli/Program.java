@@ -1,0 +1,252 @@
+package io.quorate.cli;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.GoFormat;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagSet;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.flag.UsageException;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.Terminal;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A command line tool: finds the command, reads its flags, runs it, and turns what goes wrong into
+ * messages and exit codes, all as cobra does for etcd's tools.
+ */
+public final class Program {
+    private final Command root;
+    private final HelpFormatter help;
+    private final CliDialect dialect;
+    private final String helpFooter;
+    private final Terminal terminal;
+    private final Map<String, String> environment;
+
+    /**
+     * A tool.
+     *
+     * @param root the tool itself with all its commands; {@code help} is added here
+     * @param groups the headings of its commands, in order; the last one also holds {@code help}
+     * @param helpFooter a last line of all help texts, or an empty text
+     */
+    public Program(
+            Command root,
+            List<String> groups,
+            String helpFooter,
+            Terminal terminal,
+            Map<String, String> environment) {
+        this(root, groups, helpFooter, CliDialect.ETCDCTL, terminal, environment);
+    }
+
+    /** A tool with manners. */
+    public Program(
+            Command root,
+            List<String> groups,
+            String helpFooter,
+            CliDialect dialect,
+            Terminal terminal,
+            Map<String, String> environment) {
+        this.dialect = dialect;
+        this.help = new HelpFormatter(groups);
+        this.helpFooter = helpFooter;
+        this.terminal = terminal;
+        this.environment = environment;
+        this.root =
+                root.withFlag(
+                                Flag.bool(Command.HELP, "help for " + root.name())
+                                        .withShorthand("h")
+                                        .withHidden(!dialect.showsHelpFlag()))
+                        .withChild(helpCommand(root, groups.isEmpty() ? "" : groups.getLast()));
+    }
+
+    private Command helpCommand(Command tool, String group) {
+        return Command.leaf("help [command]", "Help about any command", this::runHelpCommand)
+                .withGroup(group)
+                .withDescription(
+                        "Help provides help for any command in the application.\nSimply type "
+                                + tool.name()
+                                + " help [path to command] for full details.");
+    }
+
+    /**
+     * Runs one command line.
+     *
+     * @param args what was typed after the tool's name, byte strings
+     * @return the exit code
+     */
+    public int run(List<String> args) {
+        try {
+            int code = dispatch(args);
+            terminal.flush();
+            return code;
+        } catch (ExitException exit) {
+            try {
+                if (!exit.getMessage().isEmpty()) {
+                    terminal.printlnErr("Error: " + exit.getMessage());
+                }
+                terminal.flush();
+            } catch (ExitException brokenPipe) {
+                return brokenPipe.code();
+            }
+            return exit.code();
+        }
+    }
+
+    /**
+     * Runs a line of another command's input, as transactions have them. Of a mistaken line only
+     * the usage is printed.
+     *
+     * @return whether a command was run
+     * @throws ExitException that the command threw
+     */
+    public boolean runNested(List<String> args) {
+        CommandPath.Match match = new CommandPath(List.of(root)).resolve(args);
+        CommandPath path = match.path();
+        if (path.isRoot()) return false;
+        try {
+            FlagValues flags = new FlagSet(path.flags()).parse(match.args());
+            if (flags.getBoolean(Command.HELP)) {
+                printHelp(path);
+                return false;
+            }
+            path.last().action().orElseThrow().run(invocation(path, flags, args));
+            return true;
+        } catch (UsageException e) {
+            terminal.printlnErr(help.usage(path));
+            return false;
+        }
+    }
+
+    private Invocation invocation(CommandPath path, FlagValues flags, List<String> args) {
+        return new Invocation(
+                path.last(),
+                flags,
+                path.inheritedFlags(),
+                flags.arguments(),
+                args,
+                environment,
+                terminal);
+    }
+
+    private int dispatch(List<String> args) {
+        CommandPath start = new CommandPath(List.of(root));
+        if (!args.isEmpty() && ShellCompletion.isRequest(args.getFirst())) {
+            return new ShellCompletion(start, terminal).run(args);
+        }
+        CommandPath.Match match = start.resolve(args);
+        Optional<String> unknown = match.path().unknownCommand(match.args());
+        if (unknown.isPresent()) {
+            terminal.printlnErr("Error: " + unknownCommand(unknown.get()));
+            terminal.printlnErr("Run '" + root.name() + " --help' for usage.");
+            repeatError(unknownCommand(unknown.get()));
+            return ExitException.ERROR;
+        }
+        return execute(match, args);
+    }
+
+    private String unknownCommand(String arg) {
+        StringBuilder message = new StringBuilder("unknown command ");
+        message.append(GoFormat.quote(arg)).append(" for ").append(GoFormat.quote(root.name()));
+        List<String> suggestions = CommandSuggestions.of(arg, root.children());
+        if (!suggestions.isEmpty()) message.append("\n\nDid you mean this?\n");
+        for (String name : suggestions) message.append('\t').append(name).append('\n');
+        return message.toString();
+    }
+
+    private int execute(CommandPath.Match match, List<String> args) {
+        CommandPath path = match.path();
+        try {
+            FlagValues flags = new FlagSet(path.flags()).parse(match.args());
+            Optional<Action> action = path.last().action();
+            if (flags.getBoolean(Command.HELP) || action.isEmpty()) {
+                printHelp(path);
+                return ExitException.SUCCESS;
+            }
+            checkChoices(path, flags.arguments());
+            if (action.get() instanceof ValidatingAction validating) validating.validate(flags);
+            action.get().run(invocation(path, flags, args));
+            return ExitException.SUCCESS;
+        } catch (UsageException e) {
+            terminal.printlnErr("Error: " + e.getMessage());
+            terminal.printlnErr(help.usage(path));
+            repeatError(e.getMessage());
+            return ExitException.ERROR;
+        }
+    }
+
+    private void repeatError(String message) {
+        if (dialect.repeatsErrorAfterUsage()) terminal.printlnErr("Error: " + message);
+    }
+
+    private static void checkChoices(CommandPath path, List<String> arguments)
+            throws UsageException {
+        List<String> choices = path.last().choices();
+        if (choices.isEmpty()) return;
+        if (arguments.size() != 1) {
+            throw new UsageException("accepts 1 arg(s), received " + arguments.size());
+        }
+        if (!choices.contains(arguments.getFirst())) {
+            throw new UsageException(
+                    "invalid argument "
+                            + GoFormat.quote(arguments.getFirst())
+                            + " for "
+                            + GoFormat.quote(path.fullName()));
+        }
+    }
+
+    private void printHelp(CommandPath path) {
+        terminal.print(
+                ByteStrings.encodeUtf8(
+                        dialect.helpIncludesDescription() ? help.help(path) : help.usage(path)));
+        if (!helpFooter.isEmpty()) terminal.println(helpFooter);
+    }
+
+    private void runHelpCommand(Invocation invocation) {
+        CommandPath start = new CommandPath(List.of(root));
+        CommandPath.Match match = start.resolve(invocation.arguments());
+        if (match.path().unknownCommand(match.args()).isPresent()) {
+            List<String> quoted = new ArrayList<>();
+            for (String arg : invocation.arguments()) quoted.add("`" + arg + "`");
+            terminal.printlnErr("Unknown help topic [" + String.join(" ", quoted) + "]");
+            terminal.printlnErr(help.usage(start).stripTrailing());
+        } else {
+            printHelp(match.path());
+        }
+    }
+
+    /** The help's lines for flags, as {@code etcdctl options} prints them. */
+    public static String flagUsages(List<Flag> flags) {
+        return HelpFormatter.flagUsages(flags);
+    }
+
+    /**
+     * What was typed, as byte strings. The JVM decodes arguments by the locale, which loses bytes;
+     * Linux keeps them in {@code /proc}.
+     *
+     * @param decoded the arguments of {@code main}
+     */
+    public static List<String> rawArguments(String[] decoded) {
+        try {
+            String cmdline = ByteStrings.of(Files.readAllBytes(Path.of("/proc/self/cmdline")));
+            List<String> entries = Arrays.asList(cmdline.split("\0", -1));
+            // A zero byte ends each word, so the list has an empty one behind the last.
+            int end = entries.size() - 1;
+            if (end >= decoded.length) return entries.subList(end - decoded.length, end);
+        } catch (IOException procUnavailable) {
+            return toByteStrings(decoded);
+        }
+        return toByteStrings(decoded);
+    }
+
+    private static List<String> toByteStrings(String[] args) {
+        return Arrays.stream(args).map(ByteStrings::encodeUtf8).toList();
+    }
+}

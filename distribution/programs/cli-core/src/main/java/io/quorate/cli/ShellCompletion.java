@@ -1,0 +1,183 @@
+package io.quorate.cli;
+
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagSet;
+import io.quorate.cli.flag.FlagType;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.flag.UsageException;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.Terminal;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Answers the shells' completion scripts: {@code etcdctl __complete WORD…} prints what may stand in
+ * place of the last word, one a line with a tab and a description, and a line with a colon and what
+ * the shell shall do (cobra's protocol; CT-60).
+ */
+final class ShellCompletion {
+    private static final String COMPLETE_COMMAND = "__complete";
+    private static final String COMPLETE_NO_DESC_COMMAND = "__completeNoDesc";
+
+    /** The shell may complete file names too. */
+    private static final int DIRECTIVE_DEFAULT = 0;
+
+    private static final int DIRECTIVE_NO_FILE_COMPLETION = 4;
+
+    private final CommandPath root;
+    private final Terminal terminal;
+
+    ShellCompletion(CommandPath root, Terminal terminal) {
+        this.root = root;
+        this.terminal = terminal;
+    }
+
+    static boolean isRequest(String arg) {
+        return arg.equals(COMPLETE_COMMAND) || arg.equals(COMPLETE_NO_DESC_COMMAND);
+    }
+
+    private record Result(List<String> candidates, int directive) {}
+
+    /** Refused requests; the shell goes on without candidates. */
+    private static final class CompletionException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        CompletionException(String message) {
+            super(message, null, false, false);
+        }
+    }
+
+    int run(List<String> args) {
+        if (args.size() < 2) {
+            terminal.printlnErr("Error: requires at least 1 arg(s), only received 0");
+            return ExitException.ERROR;
+        }
+        Result result;
+        try {
+            result = complete(args.subList(1, args.size() - 1), args.getLast());
+        } catch (CompletionException e) {
+            terminal.printlnErr("[Debug] [Error] " + e.getMessage());
+            result = new Result(List.of(), DIRECTIVE_DEFAULT);
+        }
+        boolean omitDescriptions = args.getFirst().equals(COMPLETE_NO_DESC_COMMAND);
+        for (String candidate : result.candidates()) {
+            String firstLine = candidate.lines().findFirst().orElse("");
+            terminal.println(omitDescriptions ? firstLine.split("\t", 2)[0] : firstLine);
+        }
+        terminal.println(":" + result.directive());
+        terminal.printlnErr(
+                "Completion ended with directive: ShellCompDirective"
+                        + (result.directive() == DIRECTIVE_NO_FILE_COMPLETION
+                                ? "NoFileComp"
+                                : "Default"));
+        return ExitException.SUCCESS;
+    }
+
+    private Result complete(List<String> precedingArgs, String partial) throws CompletionException {
+        CommandPath.Match match = root.resolve(precedingArgs);
+        if (match.path().unknownCommand(match.args()).isPresent()) {
+            throw new CompletionException(
+                    "unable to find a command for arguments: ["
+                            + String.join(" ", precedingArgs)
+                            + "]");
+        }
+        CommandPath path = match.path();
+        FlagSet flagSet = new FlagSet(path.flags());
+        boolean afterDashes = match.args().contains("--");
+        if (!afterDashes) {
+            Optional<Result> value = completeFlagValue(path, flagSet, match.args(), partial);
+            if (value.isPresent()) return value.get();
+        }
+        FlagValues values = parse(flagSet, match.args());
+        if (values.getBoolean(Command.HELP)) {
+            return new Result(List.of(), DIRECTIVE_NO_FILE_COMPLETION);
+        }
+        if (!afterDashes && partial.startsWith("-")) return completeFlagName(path, values, partial);
+        return completeArgument(path, values, partial);
+    }
+
+    private static FlagValues parse(FlagSet flagSet, List<String> args) throws CompletionException {
+        try {
+            return flagSet.parse(args);
+        } catch (UsageException e) {
+            throw new CompletionException(
+                    "Error while parsing flags from args ["
+                            + String.join(" ", args)
+                            + "]: "
+                            + e.getMessage());
+        }
+    }
+
+    /** The values for a flag that stands before or in the typed word, if one does. */
+    private static Optional<Result> completeFlagValue(
+            CommandPath path, FlagSet flagSet, List<String> args, String partial)
+            throws CompletionException {
+        int equals = partial.indexOf('=');
+        boolean inlineValue = partial.startsWith("-") && equals > 0;
+        if (partial.startsWith("-") && !inlineValue) return Optional.empty();
+        String flagArg =
+                inlineValue ? partial.substring(0, equals) : args.isEmpty() ? "" : args.getLast();
+        if (flagArg.length() < 2 || flagArg.charAt(0) != '-') return Optional.empty();
+        if (!inlineValue && flagArg.contains("=")) return Optional.empty();
+        boolean longForm = flagArg.startsWith("--");
+        String name = longForm ? flagArg.substring(2) : flagArg.substring(flagArg.length() - 1);
+        if (name.isEmpty()) return Optional.empty();
+        Flag flag =
+                (longForm ? flagSet.get(name) : flagSet.getByShorthand(name))
+                        .orElseThrow(() ->
+                                new CompletionException(
+                                        "Subcommand '"
+                                                + path.last().name()
+                                                + "' does not support flag '"
+                                                + name
+                                                + "'"));
+        if (!inlineValue && flag.type() == FlagType.BOOL) return Optional.empty();
+        parse(flagSet, inlineValue ? args : args.subList(0, args.size() - 1));
+        // Every choice is offered: the shell's script drops those that do not begin so.
+        return Optional.of(new Result(flag.choices(), DIRECTIVE_DEFAULT));
+    }
+
+    private static Result completeFlagName(CommandPath path, FlagValues values, String partial) {
+        List<String> candidates = new ArrayList<>();
+        for (Flag flag :
+                path.flags().stream()
+                        .filter(flag -> !flag.hidden())
+                        .sorted(Comparator.comparing(Flag::name))
+                        .toList()) {
+            if (values.isSet(flag.name()) && flag.type() != FlagType.STRINGS) continue;
+            if (("--" + flag.name()).startsWith(partial)) {
+                candidates.add("--" + flag.name() + "\t" + flag.usage());
+            }
+            if (!flag.shorthand().isEmpty() && ("-" + flag.shorthand()).startsWith(partial)) {
+                candidates.add("-" + flag.shorthand() + "\t" + flag.usage());
+            }
+        }
+        return new Result(candidates, DIRECTIVE_NO_FILE_COMPLETION);
+    }
+
+    private static Result completeArgument(CommandPath path, FlagValues values, String partial) {
+        Command command = path.last();
+        List<String> candidates = new ArrayList<>();
+        boolean isFirstArgument = values.arguments().isEmpty();
+        boolean hasLocalFlags =
+                command.flags().stream().anyMatch(flag -> values.isSet(flag.name()));
+        if (isFirstArgument && !hasLocalFlags) {
+            command.children().stream()
+                    .filter(child -> child.name().startsWith(partial))
+                    .sorted(Comparator.comparing(Command::name))
+                    .forEach(child -> candidates.add(child.name() + "\t" + child.summary()));
+        }
+        if (isFirstArgument) {
+            command.choices().stream()
+                    .filter(choice -> choice.startsWith(partial))
+                    .forEach(candidates::add);
+        }
+        boolean hasFixedChoices =
+                isFirstArgument && !(command.children().isEmpty() && command.choices().isEmpty());
+        return new Result(
+                candidates, hasFixedChoices ? DIRECTIVE_NO_FILE_COMPLETION : DIRECTIVE_DEFAULT);
+    }
+}

@@ -1,0 +1,56 @@
+package io.quorate.cli.flag;
+
+import io.quorate.api.common.InvalidValueException;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Texts with commas between them, as {@code encoding/csv} and so pflag reads them. */
+final class Csv {
+    private Csv() {}
+
+    /** One record of comma separated values, a field may stand in double quotes. */
+    static List<String> parse(String text) {
+        List<String> fields = new ArrayList<>();
+        if (text.isEmpty()) return fields;
+        int index = 0;
+        while (true) {
+            if (index < text.length() && text.charAt(index) == '"') {
+                StringBuilder field = new StringBuilder();
+                index = quotedField(text, index + 1, field);
+                fields.add(field.toString());
+            } else {
+                int end = text.indexOf(',', index);
+                String field = text.substring(index, end < 0 ? text.length() : end);
+                int quote = field.indexOf('"');
+                if (quote >= 0) throw error(index + quote + 1, "bare \" in non-quoted-field");
+                fields.add(field);
+                index = end < 0 ? text.length() : end;
+            }
+            if (index >= text.length()) return fields;
+            index++;
+        }
+    }
+
+    private static int quotedField(String text, int from, StringBuilder field) {
+        int index = from;
+        while (index < text.length()) {
+            char c = text.charAt(index++);
+            if (c != '"') {
+                field.append(c);
+            } else if (index == text.length() || text.charAt(index) == ',') {
+                return index;
+            } else if (text.charAt(index) == '"') {
+                field.append('"');
+                index++;
+            } else {
+                throw error(index, "extraneous or missing \" in quoted-field");
+            }
+        }
+        throw error(text.length() + 1, "extraneous or missing \" in quoted-field");
+    }
+
+    private static InvalidValueException error(int column, String reason) {
+        return new InvalidValueException("parse error on line 1, column " + column + ": " + reason);
+    }
+}

@@ -1,0 +1,161 @@
+package io.quorate.cli.flag;
+
+import io.quorate.api.common.ByteStrings;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The flags that a command takes, and how words become values: pflag's rules. {@code --name=value},
+ * {@code --name value}, {@code -n value}, {@code -nvalue}, {@code -abc} for switches, flags and
+ * arguments in any order, nothing after {@code --} is a flag.
+ */
+public final class FlagSet {
+    private final Map<String, Flag> byName = new HashMap<>();
+    private final Map<String, Flag> byShorthand = new HashMap<>();
+
+    public FlagSet(List<Flag> flags) {
+        for (Flag flag : flags) {
+            byName.putIfAbsent(flag.name(), flag);
+            if (!flag.shorthand().isEmpty()) byShorthand.putIfAbsent(flag.shorthand(), flag);
+        }
+    }
+
+    public Optional<Flag> get(String name) {
+        return Optional.ofNullable(byName.get(name));
+    }
+
+    public Optional<Flag> getByShorthand(String shorthand) {
+        return Optional.ofNullable(byShorthand.get(shorthand));
+    }
+
+    /** Reads the words into values, on top of the initial ones. */
+    public FlagValues parse(List<String> args) throws UsageException {
+        FlagValues.Builder values = new FlagValues.Builder(byName.values());
+        int index = 0;
+        while (index < args.size()) {
+            String arg = args.get(index++);
+            if (arg.length() < 2 || arg.charAt(0) != '-') {
+                values.addArgument(arg);
+            } else if (arg.equals("--")) {
+                args.subList(index, args.size()).forEach(values::addArgument);
+                break;
+            } else if (arg.startsWith("--")) {
+                index = parseLongFlag(values, arg, args, index);
+            } else {
+                index = parseShorthands(values, arg.substring(1), args, index);
+            }
+        }
+        return values.build();
+    }
+
+    private int parseLongFlag(FlagValues.Builder values, String arg, List<String> args, int index)
+            throws UsageException {
+        String body = arg.substring(2);
+        if (body.startsWith("-") || body.startsWith("=")) {
+            throw new UsageException("bad flag syntax: " + arg);
+        }
+        int equals = body.indexOf('=');
+        String name = equals < 0 ? body : body.substring(0, equals);
+        Flag flag = byName.get(name);
+        if (flag == null) throw new UsageException("unknown flag: --" + name);
+        if (equals >= 0) {
+            values.set(flag, body.substring(equals + 1));
+        } else if (flag.isBoolean()) {
+            values.set(flag, "true");
+        } else if (index < args.size()) {
+            values.set(flag, args.get(index));
+            return index + 1;
+        } else {
+            throw new UsageException("flag needs an argument: --" + name);
+        }
+        return index;
+    }
+
+    private int parseShorthands(
+            FlagValues.Builder values, String shorthands, List<String> args, int index)
+            throws UsageException {
+        for (int i = 0; i < shorthands.length(); i++) {
+            String remaining = shorthands.substring(i);
+            Flag flag = byShorthand.get(remaining.substring(0, 1));
+            if (flag == null) {
+                throw new UsageException(
+                        "unknown shorthand flag: "
+                                + quoteFirstChar(remaining)
+                                + " in -"
+                                + remaining);
+            }
+            if (remaining.length() > 2 && remaining.charAt(1) == '=') {
+                values.set(flag, remaining.substring(2));
+                return index;
+            }
+            if (flag.isBoolean()) {
+                values.set(flag, "true");
+            } else if (remaining.length() > 1) {
+                values.set(flag, remaining.substring(1));
+                return index;
+            } else if (index < args.size()) {
+                values.set(flag, args.get(index));
+                return index + 1;
+            } else {
+                throw new UsageException(
+                        "flag needs an argument: "
+                                + quoteFirstChar(remaining)
+                                + " in -"
+                                + remaining);
+            }
+        }
+        return index;
+    }
+
+    private static String quoteFirstChar(String text) {
+        return "'" + ByteStrings.encodeUtf8(text.substring(0, 1)) + "'";
+    }
+
+    /** The words that are neither flags nor their values, up to {@code --}. */
+    public List<String> positionalArgs(List<String> args) {
+        List<String> positional = new ArrayList<>();
+        int index = 0;
+        while (index < args.size()) {
+            String arg = args.get(index++);
+            if (arg.equals("--")) break;
+            if (consumesNextArg(arg)) {
+                // A last word is the flag's value, and nothing is left behind it.
+                if (args.size() - index <= 1) break;
+                index++;
+            } else if (!arg.isEmpty() && !arg.startsWith("-")) {
+                positional.add(arg);
+            }
+        }
+        return positional;
+    }
+
+    /** The words without the first {@code target} that is neither flag nor value. */
+    public List<String> removeFirstPositional(List<String> args, String target) {
+        for (int index = 0; index < args.size(); index++) {
+            String arg = args.get(index);
+            if (arg.equals("--")) break;
+            if (consumesNextArg(arg)) {
+                index++;
+            } else if (arg.equals(target)) {
+                List<String> remaining = new ArrayList<>(args);
+                remaining.remove(index);
+                return remaining;
+            }
+        }
+        return args;
+    }
+
+    /** Unknown flags count as such that take a value. */
+    private boolean consumesNextArg(String arg) {
+        if (!arg.startsWith("-") || arg.contains("=")) return false;
+        if (arg.startsWith("--")) {
+            return get(arg.substring(2)).map(flag -> !flag.isBoolean()).orElse(true);
+        }
+        return arg.length() == 2
+                && getByShorthand(arg.substring(1)).map(flag -> !flag.isBoolean()).orElse(true);
+    }
+}

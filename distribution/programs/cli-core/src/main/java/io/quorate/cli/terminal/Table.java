@@ -1,0 +1,78 @@
+package io.quorate.cli.terminal;
+
+import io.quorate.api.common.ByteStrings;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** Rows in a frame: headings in capitals and centred, values to the right (CT-07). */
+public final class Table {
+    private final List<String> headings;
+    private final List<List<String>> rows;
+
+    /**
+     * A table of byte strings.
+     *
+     * @param rows each as long as {@code headings}
+     */
+    public Table(List<String> headings, List<List<String>> rows) {
+        this.headings =
+                headings.stream()
+                        .map(heading -> heading.toUpperCase(Locale.ROOT).replace('_', ' '))
+                        .toList();
+        this.rows = rows;
+    }
+
+    /** The table as a byte string of whole lines. */
+    public String render() {
+        int[] widths = widths();
+        StringBuilder out = new StringBuilder();
+        appendBorder(out, widths, "┌", "┬", "┐");
+        List<String> centred = new ArrayList<>();
+        for (int i = 0; i < widths.length; i++) centred.add(centre(headings.get(i), widths[i]));
+        appendRow(out, centred);
+        if (!rows.isEmpty()) appendBorder(out, widths, "├", "┼", "┤");
+        for (List<String> row : rows) {
+            List<String> cells = new ArrayList<>();
+            for (int i = 0; i < widths.length; i++) {
+                cells.add(
+                        " ".repeat(widths[i] - ByteStrings.countCharacters(row.get(i)))
+                                + row.get(i));
+            }
+            appendRow(out, cells);
+        }
+        appendBorder(out, widths, "└", "┴", "┘");
+        return out.toString();
+    }
+
+    private int[] widths() {
+        int[] widths = new int[headings.size()];
+        for (int i = 0; i < widths.length; i++) {
+            widths[i] = headings.get(i).length();
+            for (List<String> row : rows) {
+                widths[i] = Math.max(widths[i], ByteStrings.countCharacters(row.get(i)));
+            }
+        }
+        return widths;
+    }
+
+    private static String centre(String text, int width) {
+        int left = (width - text.length()) / 2;
+        return " ".repeat(left) + text + " ".repeat(width - text.length() - left);
+    }
+
+    private static void appendBorder(
+            StringBuilder out, int[] widths, String left, String middle, String right) {
+        List<String> lines = new ArrayList<>();
+        for (int width : widths) lines.add("─".repeat(width + 2));
+        out.append(ByteStrings.encodeUtf8(left + String.join(middle, lines) + right)).append('\n');
+    }
+
+    private static void appendRow(StringBuilder out, List<String> cells) {
+        String bar = ByteStrings.encodeUtf8("│");
+        out.append(bar);
+        for (String cell : cells) out.append(' ').append(cell).append(' ').append(bar);
+        out.append('\n');
+    }
+}

@@ -1,0 +1,283 @@
+package io.quorate.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagType;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.Terminal;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** A small tool with the habits of etcd's; the expected texts have cobra's layout. */
+final class ProgramTest {
+    private static final String HELP_FOOTER = "That was all.";
+
+    private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream err = new ByteArrayOutputStream();
+    private final List<Invocation> invocations = new ArrayList<>();
+
+    private int run(Map<String, String> environment, String... args) {
+        out.reset();
+        err.reset();
+        Terminal terminal = new Terminal(new ByteArrayInputStream(new byte[0]), out, err);
+        Command put =
+                Command.leaf(
+                                "put [options] <key>",
+                                "Puts a key",
+                                invocations::add,
+                                Flag.integer("limit", "How many").withShorthand("l"),
+                                Flag.bool("prefix", "All that begin so"),
+                                Flag.string("order", "ASCEND or DESCEND")
+                                        .withChoices("ASCEND", "DESCEND"))
+                        .withGroup("Keys");
+        Command member =
+                Command.parent(
+                                "member <subcommand>",
+                                "Member commands",
+                                "Commands of members",
+                                Command.leaf(
+                                        "list",
+                                        "Lists members",
+                                        invocation -> {
+                                            throw new ExitException(
+                                                    ExitException.BAD_FEATURE, "no list");
+                                        }))
+                        .withGroup("Cluster");
+        Command shell =
+                Command.leaf("shell [a|b]", "Says a or b", invocations::add)
+                        .withChoices("a", "b")
+                        .withGroup("Cluster");
+        Command root =
+                Command.parent("tool", "A tool.", "", put, member, shell)
+                        .withPersistentFlags(
+                                Flag.of("endpoints", FlagType.STRINGS, "here", "Where")
+                                        .withHidden(true),
+                                Flag.bool("hex", "In hex").withHidden(true),
+                                Flag.of("timeout", FlagType.DURATION, "5s", "How long")
+                                        .withHidden(true));
+        return new Program(root, List.of("Keys", "Cluster"), HELP_FOOTER, terminal, environment)
+                .run(List.of(args));
+    }
+
+    private int run(String... args) {
+        return run(Map.of(), args);
+    }
+
+    private String out() {
+        return ByteStrings.of(out.toByteArray());
+    }
+
+    private String err() {
+        return ByteStrings.of(err.toByteArray());
+    }
+
+    @Test
+    @Tag("CT-01")
+    void flagsAreAcceptedInAnyPositionAndForm() {
+        assertEquals(
+                0, run("--hex", "--endpoints=a,b", "put", "k", "-l5", "--endpoints", "c", "v"));
+        FlagValues flags = invocations.getLast().flags();
+        assertTrue(flags.getBoolean("hex"));
+        assertEquals(List.of("a", "b", "c"), flags.getList("endpoints"));
+        assertEquals(5, flags.getLong("limit"));
+        assertEquals(List.of("k", "v"), invocations.getLast().arguments());
+        assertEquals(0, run("put", "-l=0x10", "--", "--hex", "-x"));
+        assertEquals(16, invocations.getLast().flags().getLong("limit"));
+        assertEquals(List.of("--hex", "-x"), invocations.getLast().arguments());
+    }
+
+    @Test
+    @Tag("CT-05")
+    void invalidFlagPrintsUsageAndExitsWithCodeOne() {
+        assertEquals(1, run("put", "--foo"));
+        assertEquals(
+                """
+                Error: unknown flag: --foo
+                Usage:
+                  tool put [options] <key> [flags]
+
+                Flags:
+                  -h, --help           help for put
+                  -l, --limit int      How many
+                      --order string   ASCEND or DESCEND
+                      --prefix         All that begin so
+
+                """,
+                err());
+        assertEquals("", out());
+        Map.of(
+                        "put -q", "unknown shorthand flag: 'q' in -q",
+                        "put --order", "flag needs an argument: --order",
+                        "put -l", "flag needs an argument: 'l' in -l",
+                        "put ---x", "bad flag syntax: ---x",
+                        "put -lx",
+                                "invalid argument \"x\" for \"-l, --limit\" flag:"
+                                        + " strconv.ParseInt: parsing \"x\": invalid syntax",
+                        "put --prefix=maybe",
+                                "invalid argument \"maybe\" for \"--prefix\" flag:"
+                                        + " strconv.ParseBool: parsing \"maybe\": invalid syntax",
+                        "put --timeout 5",
+                                "invalid argument \"5\" for \"--timeout\" flag: time: missing unit"
+                                        + " in duration \"5\"")
+                .forEach((line, message) -> {
+                    assertEquals(1, run(line.split(" ")));
+                    assertEquals("Error: " + message, err().lines().findFirst().orElseThrow());
+                });
+    }
+
+    @Test
+    @Tag("CT-05")
+    void unknownCommandPrintsSuggestions() {
+        assertEquals(1, run("pot", "k"));
+        assertEquals(
+                """
+                Error: unknown command "pot" for "tool"
+
+                Did you mean this?
+                \tput
+
+                Run 'tool --help' for usage.
+                """,
+                err());
+        assertEquals(1, run("xxxxxxx"));
+        assertEquals(
+                "Error: unknown command \"xxxxxxx\" for \"tool\"\n"
+                        + "Run 'tool --help' for usage.\n",
+                err());
+    }
+
+    @Test
+    @Tag("CT-18")
+    void enDashDoesNotStartFlag() {
+        assertEquals(1, run(ByteStrings.encodeUtf8("–endpoints"), "put", "k"));
+        assertTrue(
+                err().startsWith(ByteStrings.encodeUtf8("Error: unknown command \"–endpoints\"")));
+    }
+
+    @Test
+    @Tag("CT-15")
+    void uniquePrefixSelectsCommand() {
+        assertEquals(4, run("mem", "li"));
+        assertEquals("Error: no list\n", err());
+    }
+
+    @Test
+    @Tag("CT-16")
+    @Tag("CT-62")
+    void helpGroupsCommandsAndOmitsHiddenFlags() {
+        String expected =
+                """
+                A tool.
+
+                Usage:
+                  tool [command]
+
+                Keys
+                  put         Puts a key
+
+                Cluster
+                  help        Help about any command
+                  member      Member commands
+                  shell       Says a or b
+
+                Use "tool [command] --help" for more information about a command.
+                That was all.
+                """;
+        for (String[] args : new String[][] {{}, {"help"}, {"-h"}, {"--help"}}) {
+            assertEquals(0, run(args));
+            assertEquals(expected, out());
+        }
+        assertEquals(0, run("member"));
+        assertEquals(
+                """
+                Commands of members
+
+                Usage:
+                  tool member [command]
+
+                Available Commands:
+                  list        Lists members
+
+                Flags:
+                  -h, --help   help for member
+
+                Use "tool member [command] --help" for more information about a command.
+                That was all.
+                """,
+                out());
+        assertEquals(0, run("help", "foo"));
+        assertTrue(err().startsWith("Unknown help topic [`foo`]\nUsage:\n  tool [command]\n"));
+    }
+
+    @Test
+    @Tag("CT-60")
+    void argumentMustBeOneOfChoices() {
+        assertEquals(0, run("shell", "a"));
+        assertEquals(1, run("shell", "c"));
+        assertTrue(err().startsWith("Error: invalid argument \"c\" for \"tool shell\"\n"));
+        assertEquals(1, run("shell"));
+        assertTrue(err().startsWith("Error: accepts 1 arg(s), received 0\n"));
+    }
+
+    @Test
+    @Tag("CT-60")
+    void completionFollowsCobraProtocol() {
+        Map.of(
+                        List.of("__complete", "pu"), "put\tPuts a key\n:4\n",
+                        List.of("__complete", "member", ""), "list\tLists members\n:4\n",
+                        List.of("__complete", "put", "--p"), "--prefix\tAll that begin so\n:4\n",
+                        List.of("__complete", "put", "--order", ""), "ASCEND\nDESCEND\n:0\n",
+                        List.of("__complete", "put", "--order="), "ASCEND\nDESCEND\n:0\n",
+                        List.of("__complete", "put", "k", ""), ":0\n",
+                        List.of("__completeNoDesc", "shell", ""), "a\nb\n:4\n",
+                        List.of("__complete", "foo", ""), ":0\n")
+                .forEach((args, expected) -> {
+                    assertEquals(0, run(args.toArray(String[]::new)));
+                    assertEquals(expected, out(), args::toString);
+                });
+    }
+
+    @Test
+    @Tag("CT-03")
+    void environmentSetsFlagsAbsentFromCommandLine() {
+        Map<String, String> environment =
+                Map.of("TOOL_HEX", "true", "TOOL_TIMEOUT", "no duration", "TOOL_FOO", "1");
+        assertEquals(0, run(environment, "put", "k"));
+        FlagValues flags = EnvironmentFlags.apply(invocations.getLast(), "TOOL", Set.of());
+        assertTrue(flags.getBoolean("hex"));
+        assertEquals("5s", flags.getString("timeout"), "a bad value is passed over");
+        assertTrue(
+                err().endsWith(
+                                "\"msg\":\"unrecognized environment variable\","
+                                        + "\"environment-variable\":\"TOOL_FOO=1\"}\n"),
+                err());
+    }
+
+    @Test
+    @Tag("CT-03")
+    void flagConflictsWithItsEnvironmentVariable() {
+        assertEquals(0, run(Map.of("TOOL_HEX", "true"), "put", "k", "--hex"));
+        ExitException exit =
+                assertThrows(
+                        ExitException.class,
+                        () -> EnvironmentFlags.apply(invocations.getLast(), "TOOL", Set.of()));
+        assertEquals(1, exit.code());
+        assertTrue(
+                err().contains("conflicting environment variable is shadowed by corresponding")
+                        && err().contains("\"environment-variable\":\"TOOL_HEX\""),
+                err());
+    }
+}

@@ -1,0 +1,264 @@
+package io.quorate.etcd;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.Redaction;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.cli.flag.UsageException;
+import io.quorate.cli.system.DistributionConfig;
+import io.quorate.cli.system.SystemdNotify;
+import io.quorate.cli.terminal.Terminal;
+import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.StartException;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.process.SignalExit;
+import io.quorate.etcd.config.ConfigFile;
+import io.quorate.etcd.config.DistributionDefaults;
+import io.quorate.etcd.config.EnvironmentVariables;
+import io.quorate.etcd.config.EnvironmentVariables.ShadowedVariableException;
+import io.quorate.etcd.config.ServerConfigFactory;
+import io.quorate.etcd.flags.CommandLine;
+import io.quorate.etcd.flags.CommandLine.Arguments;
+import io.quorate.etcd.flags.HelpText;
+import io.quorate.etcd.flags.ParsedFlags;
+import io.quorate.etcd.flags.ServerFlag;
+import io.quorate.etcd.flags.ServerFlags;
+import io.quorate.etcd.logging.Log;
+import io.quorate.plugins.PluginsCommand;
+import io.quorate.proxy.ProxyCommand;
+import io.quorate.spi.storage.StorageException;
+
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+
+/** Everything between {@code main} and a running server. */
+public final class Launcher {
+    private static final int EXIT_OK = 0;
+    private static final int EXIT_FAILURE = 1;
+    private static final int EXIT_USAGE = 2;
+
+    /** A registry is a member that serves one at its root, beside other members of the machine. */
+    private static final List<String> REGISTRY_COMMAND = List.of("discovery", "start");
+
+    private static final Map<String, String> REGISTRY_DEFAULTS =
+            Map.of(
+                    "name", "discovery",
+                    "enable-console", "false",
+                    "discovery-service-path", "/",
+                    "listen-client-urls", "http://0.0.0.0:8087",
+                    "listen-peer-urls", "http://localhost:8088",
+                    "initial-advertise-peer-urls", "http://localhost:8088");
+
+    private final Map<String, String> environment;
+    private final Optional<Path> home;
+    private final Log log;
+    private final PrintStream out;
+    private final PrintStream err;
+
+    public Launcher(
+            Map<String, String> environment,
+            Optional<Path> home,
+            Log log,
+            PrintStream out,
+            PrintStream err) {
+        this.environment = environment;
+        this.home = home;
+        this.log = log;
+        this.out = out;
+        this.err = err;
+    }
+
+    /**
+     * Runs until the server ends.
+     *
+     * @return the exit code (EX-01)
+     */
+    public int run(List<String> arguments) {
+        if (arguments.size() > 1 && arguments.subList(0, 2).equals(REGISTRY_COMMAND)) {
+            return runMember(arguments.subList(2, arguments.size()), REGISTRY_DEFAULTS);
+        }
+        if (!arguments.isEmpty()) {
+            switch (arguments.getFirst()) {
+                case "grpc-proxy" -> {
+                    if (arguments.contains("--debug")) {
+                        log.configure(
+                                new Log.Settings(Log.Level.DEBUG, Log.Format.JSON),
+                                List.of(),
+                                Optional.empty());
+                    }
+                    return new ProxyCommand(new Terminal(System.in, out, err), this::notifySystemd)
+                            .run(arguments);
+                }
+                case "plugins" -> {
+                    return new PluginsCommand(home, new Terminal(System.in, out, err))
+                            .run(arguments);
+                }
+                default -> {}
+            }
+        }
+        return runMember(arguments, Map.of());
+    }
+
+    /**
+     * @param defaults of flags, where they are not those of the table
+     */
+    private int runMember(List<String> arguments, Map<String, String> defaults) {
+        Arguments parsed;
+        try {
+            parsed = CommandLine.parse(arguments);
+            parsed.values().overrideDefaults(defaults);
+        } catch (UsageException e) {
+            err.println(Redaction.maskUrlCredentials(e.getMessage()));
+            err.println(HelpText.USAGE);
+            return EXIT_USAGE;
+        }
+        if (parsed.help()) {
+            return print(distribution -> {
+                err.println(HelpText.USAGE);
+                return HelpText.flags(distribution);
+            });
+        }
+        if (parsed.positional().isEmpty() && parsed.values().bool("version")) {
+            return print(VersionText::of);
+        }
+        return configure(arguments, parsed).map(this::serve).orElse(EXIT_FAILURE);
+    }
+
+    private int print(Function<DistributionConfig, String> text) {
+        try {
+            out.print(text.apply(DistributionDefaults.read(home)));
+            out.flush();
+            return EXIT_OK;
+        } catch (ConfigException e) {
+            err.println(e.getMessage());
+            return EXIT_FAILURE;
+        }
+    }
+
+    /** The configuration, or empty when it is refused, which has then been logged. */
+    public Optional<ServerConfig> configure(List<String> arguments, Arguments parsed) {
+        try {
+            ServerConfig config =
+                    configuration(
+                            parsed, CommandLine.redacted(arguments, ServerFlag::redactForHttp));
+            logArguments(arguments);
+            return Optional.of(config);
+        } catch (ShadowedVariableException e) {
+            log.fatal(e.getMessage(), "environment-variable", e.variable);
+        } catch (ConfigException e) {
+            logArguments(arguments);
+            log.warn("failed to verify flags", "error", e);
+            if (e.getMessage().startsWith("--advertise-client-urls is required")) {
+                log.warn("advertise client URLs are not set", "error", e);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private ServerConfig configuration(Arguments parsed, List<String> commandLine) {
+        if (parsed.positional().isPresent()) {
+            throw new ConfigException("\"" + parsed.positional().get() + "\" is not a valid flag");
+        }
+        String file = parsed.values().string("config-file");
+        if (file.isEmpty()) file = environment.getOrDefault("ETCD_CONFIG_FILE", "");
+        if (file.isEmpty()) {
+            EnvironmentVariables.apply(environment, parsed.values(), log);
+            DistributionDefaults.apply(DistributionDefaults.read(home), parsed.values(), log);
+            return ServerConfigFactory.build(parsed.values(), false, home, log, commandLine);
+        }
+        ParsedFlags values = ConfigFile.read(Path.of(file), log);
+        values.overrideDefaults(parsed.values().defaultOverrides());
+        DistributionDefaults.apply(DistributionDefaults.read(home), values, log);
+        try {
+            return ServerConfigFactory.build(values, true, home, log, commandLine);
+        } finally {
+            log.info(
+                    "loaded server configuration, other configuration command line flags and"
+                            + " environment variables will be ignored if provided",
+                    "path",
+                    file);
+        }
+    }
+
+    private void logArguments(List<String> arguments) {
+        log.info("Running: ", "args", CommandLine.redacted(arguments, ServerFlag::redact));
+    }
+
+    private int serve(ServerConfig config) {
+        EtcdServer server;
+        try {
+            server = EtcdServer.start(config);
+        } catch (StartException | StorageException e) {
+            // The operator reads the message; where it came from is for those who look for a fault.
+            Object error = log.enabled(Log.Level.DEBUG) ? e : e.getMessage();
+            log.fatal("failed to start", "error", error);
+            return EXIT_FAILURE;
+        } catch (ConfigException e) {
+            logBootstrapHints(config, e);
+            log.fatal("discovery failed", "error", e);
+            return EXIT_FAILURE;
+        }
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server), "shutdown"));
+        try {
+            server.ready().thenRun(this::notifySystemd);
+            server.terminated().join();
+            return EXIT_OK;
+        } catch (CancellationException | CompletionException e) {
+            Throwable cause = e.getCause() == null ? e : e.getCause();
+            try {
+                log.fatal("the member failed", "error", cause);
+            } finally {
+                // Whatever is broken must not be asked to close in order.
+                Runtime.getRuntime().halt(EXIT_FAILURE);
+            }
+            return EXIT_FAILURE;
+        }
+    }
+
+    /** The JVM runs this when a signal comes, of which the process then dies (EX-14). */
+    private void stop(EtcdServer server) {
+        if (server.terminated().isDone()) return;
+        log.info("received signal; shutting down");
+        server.close();
+        // The kernel ignores signals that process 1 would die of, and so tools expect 0 (EX-14).
+        if (ProcessHandle.current().pid() == 1) Runtime.getRuntime().halt(EXIT_OK);
+        SignalExit.reraise();
+    }
+
+    /** Names flags that were left at their default, the usual reason for these failures (EX-04). */
+    private void logBootstrapHints(ServerConfig config, RuntimeException failure) {
+        String message = String.valueOf(failure.getMessage());
+        boolean isMembershipError =
+                message.startsWith("couldn't find local name")
+                        || message.startsWith("--initial-cluster has");
+        if (!isMembershipError) return;
+        log.error("bootstrap failed", "error", failure);
+        String peers = String.join(",", MemberUrl.toStrings(config.addresses().advertisePeer()));
+        if (config.bootstrap()
+                .initialCluster()
+                .equals(ServerFlags.get("initial-cluster").defaultValue())) {
+            log.warn("forgot to set --initial-cluster?");
+        }
+        if (peers.equals(ServerFlags.get("initial-advertise-peer-urls").defaultValue())) {
+            log.warn("forgot to set --initial-advertise-peer-urls?");
+        }
+    }
+
+    /** Tells systemd that the member has joined and serves (PK-11). */
+    private void notifySystemd() {
+        log.info("notifying init daemon");
+        String socket = environment.getOrDefault("NOTIFY_SOCKET", "");
+        try {
+            if (!socket.isEmpty()) SystemdNotify.ready(socket);
+            log.info("successfully notified init daemon");
+        } catch (IOException e) {
+            log.error("failed to notify systemd for readiness", "error", e);
+        }
+    }
+}

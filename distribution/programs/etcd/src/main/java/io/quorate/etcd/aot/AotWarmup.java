@@ -1,0 +1,150 @@
+package io.quorate.etcd.aot;
+
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.connection.ClientTlsConfig;
+import io.quorate.api.tls.SelfSignedCertificates;
+import io.quorate.cli.flag.UsageException;
+import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.etcd.config.ServerConfigFactory;
+import io.quorate.etcd.flags.CommandLine;
+import io.quorate.etcd.flags.ParsedFlags;
+import io.quorate.etcd.logging.JulConfig;
+import io.quorate.etcd.logging.Log;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A short life of a real cluster, for the JVM to record its start-up cache from: three members
+ * start in a temporary directory on loopback ports of their own, answer {@link WarmupWorkload},
+ * some of them with TLS or through a proxy, and stop. Only {@code QUORATE_AOT=record bin/etcd} runs
+ * it.
+ *
+ * <p>The cache holds the classes, and which methods were compiled. A later JVM compiles those at
+ * their first calls, and without the profiling that makes young code slow. So leaders and followers
+ * must both have been at work here.
+ */
+public final class AotWarmup {
+    private static final int MEMBERS = 3;
+
+    /** Generous, because builds record on busy machines. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    private AotWarmup() {}
+
+    private record Member(String name, String plainUrl, String secureUrl, String peerUrl) {}
+
+    public static void main(String[] args) throws Exception {
+        JulConfig.install();
+        Path directory = Files.createTempDirectory("quorate-warmup");
+        List<EtcdServer> servers = new ArrayList<>();
+        try {
+            SelfSignedCertificates.CertificateFiles keys =
+                    SelfSignedCertificates.loadOrGenerate(
+                            directory.resolve("keys"), List.of("127.0.0.1"), 1);
+            List<Member> members = onFreePorts();
+            for (Member member : members) {
+                servers.add(EtcdServer.start(config(member, members, keys, directory)));
+            }
+            servers.forEach(server -> server.ready().join());
+            runWorkload(members, keys);
+        } catch (IOException | RuntimeException e) {
+            // An election or a time-out on a busy machine: what has run until here is worth its
+            // cache.
+            Log.process().warn("the warm-up ended early", "error", e);
+        } finally {
+            servers.forEach(EtcdServer::close);
+            deleteTree(directory);
+        }
+    }
+
+    private static ServerConfig config(
+            Member member,
+            List<Member> all,
+            SelfSignedCertificates.CertificateFiles keys,
+            Path directory)
+            throws UsageException {
+        String cluster =
+                all.stream()
+                        .map(peer -> peer.name + "=" + peer.peerUrl)
+                        .collect(Collectors.joining(","));
+        List<String> flags =
+                List.of(
+                        "--name=" + member.name,
+                        "--data-dir=" + directory.resolve(member.name),
+                        "--listen-client-urls=" + member.plainUrl + "," + member.secureUrl,
+                        "--cert-file=" + keys.certificate(),
+                        "--key-file=" + keys.key(),
+                        "--advertise-client-urls=" + member.plainUrl,
+                        "--listen-peer-urls=" + member.peerUrl,
+                        "--initial-advertise-peer-urls=" + member.peerUrl,
+                        "--initial-cluster=" + cluster);
+        ParsedFlags values = CommandLine.parse(flags).values();
+        return ServerConfigFactory.build(values, false, Optional.empty(), Log.process());
+    }
+
+    /** Each member has a client with TLS and one without, all at the same time. */
+    private static void runWorkload(
+            List<Member> members, SelfSignedCertificates.CertificateFiles keys) throws Exception {
+        List<CompletableFuture<Void>> clients = new ArrayList<>();
+        ClientTlsConfig tls = ClientTlsConfig.trusting(keys.certificate());
+        for (Member member : members) {
+            clients.add(client(ClientConfig.of(member.plainUrl), member.name + "/plain/"));
+            clients.add(
+                    client(
+                            ClientConfig.of(member.secureUrl).withTls(tls),
+                            member.name + "/secure/"));
+        }
+        clients.forEach(CompletableFuture::join);
+        WarmupWorkload.runHttp(members.getFirst().plainUrl);
+        io.quorate.proxy.ProxyWarmup.run(members.getFirst().plainUrl);
+    }
+
+    private static CompletableFuture<Void> client(ClientConfig config, String prefix) {
+        return CompletableFuture.runAsync(
+                () -> WarmupWorkload.runGrpc(config.withTimeouts(TIMEOUT, TIMEOUT), prefix),
+                Thread.ofVirtual()::start);
+    }
+
+    /** All ports are held at once, so that none is given out twice. */
+    private static List<Member> onFreePorts() throws IOException {
+        List<ServerSocket> sockets = new ArrayList<>();
+        try {
+            List<Member> members = new ArrayList<>();
+            for (int i = 0; i < MEMBERS; i++) {
+                members.add(
+                        new Member(
+                                "m" + i,
+                                freeUrl("http", sockets),
+                                freeUrl("https", sockets),
+                                freeUrl("http", sockets)));
+            }
+            return members;
+        } finally {
+            for (ServerSocket socket : sockets) socket.close();
+        }
+    }
+
+    private static String freeUrl(String scheme, List<ServerSocket> sockets) throws IOException {
+        sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
+        return scheme + "://127.0.0.1:" + sockets.getLast().getLocalPort();
+    }
+
+    private static void deleteTree(Path directory) throws IOException {
+        try (Stream<Path> tree = Files.walk(directory)) {
+            for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) Files.delete(path);
+        }
+    }
+}

@@ -1,0 +1,102 @@
+package io.quorate.etcd.aot;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.client.Client;
+import io.quorate.api.client.Keys;
+import io.quorate.api.client.Watch;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.WatchCreateRequest;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.URI;
+import java.net.URLConnection;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/** What the members of a {@link AotWarmup} are asked: that which clients ask most. */
+final class WarmupWorkload {
+    /** Together with the other clients' enough for the JVM to compile what a call goes through. */
+    private static final int ROUNDS = 120;
+
+    private static final int KEYS = 20;
+    private static final int JSON_ROUNDS = 20;
+    private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
+
+    private WarmupWorkload() {}
+
+    /** Puts, reads, updates and watches the keys of a prefix that no other client has. */
+    static void runGrpc(ClientConfig config, String prefix) {
+        WatchCreateRequest watchRequest =
+                WatchCreateRequest.newBuilder()
+                        .setKey(Keys.of(prefix))
+                        .setRangeEnd(Keys.prefixEnd(Keys.of(prefix)))
+                        .build();
+        try (Client client = Client.connect(config);
+                Watch watch = client.watch(watchRequest)) {
+            long lease = client.leases().grant(3600).getID();
+            for (int round = 0; round < ROUNDS; round++) {
+                String key = prefix + round % KEYS;
+                PutRequest put =
+                        PutRequest.newBuilder().setKey(Keys.of(key)).setValue(VALUE).build();
+                long revision = client.kv().put(put).getHeader().getRevision();
+                watch.next();
+                client.kv().get(key);
+                if (round % 3 == 0) {
+                    client.kv().txn(update(put.toBuilder().setLease(lease).build(), revision));
+                    watch.next();
+                    client.kv().prefix(prefix);
+                }
+            }
+            client.leases().keepAliveOnce(lease);
+            client.leases().revoke(lease);
+            client.kv().delete(prefix + 1);
+            client.maintenance().status();
+            client.cluster().list(true);
+        }
+    }
+
+    private static TxnRequest update(PutRequest put, long revision) {
+        return TxnRequest.newBuilder()
+                .addCompare(
+                        Compare.newBuilder()
+                                .setKey(put.getKey())
+                                .setTarget(Compare.CompareTarget.MOD)
+                                .setModRevision(revision))
+                .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+                .build();
+    }
+
+    /** Asks for pages, and calls as JSON. */
+    static void runHttp(String member) throws IOException {
+        for (String path : List.of("/version", "/health", "/metrics")) get(member + path);
+        for (int round = 0; round < JSON_ROUNDS; round++) {
+            post(member + "/v3/kv/put", "{\"key\":\"a2V5\",\"value\":\"dmFsdWU=\"}");
+            post(member + "/v3/kv/range", "{\"key\":\"a2V5\"}");
+        }
+    }
+
+    private static void get(String url) throws IOException {
+        try (var body = URI.create(url).toURL().openStream()) {
+            body.readAllBytes();
+        }
+    }
+
+    private static void post(String url, String json) throws IOException {
+        URLConnection connection = URI.create(url).toURL().openConnection();
+        connection.setDoOutput(true);
+        connection.setRequestProperty("Content-Type", "application/json");
+        try (OutputStream body = connection.getOutputStream()) {
+            body.write(json.getBytes(StandardCharsets.UTF_8));
+        }
+        try (InputStream response = connection.getInputStream()) {
+            response.readAllBytes();
+        }
+    }
+}

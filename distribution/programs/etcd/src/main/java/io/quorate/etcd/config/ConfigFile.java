@@ -1,0 +1,402 @@
+package io.quorate.etcd.config;
+
+import io.quorate.api.common.ClosestMatch;
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.Redaction;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.etcd.flags.ParsedFlags;
+import io.quorate.etcd.flags.ServerFlag;
+import io.quorate.etcd.flags.ServerFlag.Type;
+import io.quorate.etcd.flags.ServerFlags;
+import io.quorate.etcd.format.FileErrors;
+import io.quorate.etcd.logging.Log;
+
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.composer.Composer;
+import org.snakeyaml.engine.v2.events.CollectionEndEvent;
+import org.snakeyaml.engine.v2.events.CollectionStartEvent;
+import org.snakeyaml.engine.v2.events.Event;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+import org.snakeyaml.engine.v2.nodes.MappingNode;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.NodeTuple;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
+import org.snakeyaml.engine.v2.nodes.SequenceNode;
+import org.snakeyaml.engine.v2.parser.ParserImpl;
+import org.snakeyaml.engine.v2.scanner.StreamReader;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The configuration file (CF-01 to CF-07): YAML, and so JSON too, whose keys are the names of the
+ * flags; TLS, discovery and socket options stand in blocks of their own. Durations are whole
+ * nanoseconds. As with etcd, keys that are not known are ignored; we say which.
+ */
+public final class ConfigFile {
+    /** Flags that have their key inside a block; at the top they are not known. */
+    private static final Map<String, String> NESTED_KEYS = nestedKeys();
+
+    private static final Set<String> COMMAND_LINE_ONLY =
+            Set.of(
+                    "config-file",
+                    "version",
+                    "discovery-fallback",
+                    "raft-read-timeout",
+                    "raft-write-timeout");
+
+    private static final int MAX_DEPTH = 100;
+
+    private final Path path;
+    private final Log log;
+    private final ParsedFlags values = new ParsedFlags();
+    private final Map<String, Integer> lineByKey = new HashMap<>();
+
+    private ConfigFile(Path path, Log log) {
+        this.path = path;
+        this.log = log;
+    }
+
+    /**
+     * @throws ConfigException for a file that cannot be read or understood; the message names the
+     *     line and the key
+     */
+    public static ParsedFlags read(Path path, Log log) {
+        ConfigFile file = new ConfigFile(path, log);
+        Optional<Node> root = file.compose();
+        if (root.isPresent() && !isNull(root.get())) file.readBlock("", file.mapping(root.get()));
+        return file.values;
+    }
+
+    private Optional<Node> compose() {
+        String text;
+        try {
+            text = java.nio.file.Files.readString(path);
+        } catch (IOException e) {
+            throw new ConfigException(FileErrors.describe("open", path, e), e);
+        }
+        try {
+            LoadSettings settings =
+                    LoadSettings.builder()
+                            .setLabel(path.toString())
+                            .setAllowDuplicateKeys(true)
+                            .build();
+            checkDepth(new ParserImpl(settings, new StreamReader(settings, text)));
+            StreamReader reader = new StreamReader(settings, text);
+            return new Composer(settings, new ParserImpl(settings, reader)).getSingleNode();
+        } catch (MarkedYamlEngineException e) {
+            // Its message quotes the line, and its problem an alias or a tag: each may be a
+            // password.
+            String position =
+                    e.getProblemMark()
+                            .map(mark ->
+                                    " line %d, column %d"
+                                            .formatted(mark.getLine() + 1, mark.getColumn() + 1))
+                            .orElse("");
+            String problem =
+                    String.valueOf(e.getProblem())
+                            .replaceAll("(undefined (alias|tag handle)).*", "$1");
+            throw new ConfigException(
+                    "error converting YAML to JSON: yaml: " + path + position + ": " + problem);
+        } catch (YamlEngineException e) {
+            throw new ConfigException(
+                    "error converting YAML to JSON: yaml: " + e.getMessage().replace('\n', ' '), e);
+        }
+    }
+
+    /** The composer is recursive and has no depth limit of its own. */
+    private void checkDepth(ParserImpl events) {
+        for (int depth = 0; events.hasNext(); ) {
+            Event event = events.next();
+            if (event instanceof CollectionEndEvent) depth--;
+            if (event instanceof CollectionStartEvent && ++depth > MAX_DEPTH) {
+                throw new ConfigException(
+                        "error converting YAML to JSON: %s is nested more than %d levels deep"
+                                .formatted(path, MAX_DEPTH));
+            }
+        }
+    }
+
+    private MappingNode mapping(Node root) {
+        if (root instanceof MappingNode mapping) return mapping;
+        throw new ConfigException(
+                "error unmarshaling JSON: "
+                        + path
+                        + ": cannot unmarshal "
+                        + kind(root)
+                        + " into a configuration, which has lines such as \"name: a\"; a file of"
+                        + " NAME=\"value\" lines is for the environment (EnvironmentFile of"
+                        + " systemd)");
+    }
+
+    private void readBlock(String prefix, MappingNode block) {
+        for (NodeTuple entry : block.getValue()) {
+            String key = key(prefix, entry.getKeyNode());
+            String lower = key.toLowerCase(Locale.ROOT);
+            warnIfDuplicate(lower, entry.getKeyNode());
+            Node value = entry.getValueNode();
+            if (isBlock(lower) && value instanceof MappingNode inner) {
+                readBlock(lower + ".", inner);
+            } else if (isBlock(lower)) {
+                if (!isNull(value)) throw typeMismatch(key, value, "a block of keys");
+            } else {
+                Optional<ServerFlag> flag = flag(lower);
+                if (flag.isEmpty()) warnUnknownKey(key, entry.getKeyNode());
+                if (flag.isPresent() && !isNull(value)) set(flag.get(), lower, value);
+            }
+        }
+    }
+
+    private static String key(String prefix, Node node) {
+        return prefix + (node instanceof ScalarNode scalar ? scalar.getValue() : "?");
+    }
+
+    private static boolean isBlock(String key) {
+        return NESTED_KEYS.keySet().stream().anyMatch(path -> path.startsWith(key + "."));
+    }
+
+    private static Optional<ServerFlag> flag(String key) {
+        String inBlock = NESTED_KEYS.get(key);
+        if (inBlock != null) return ServerFlags.find(inBlock);
+        if (NESTED_KEYS.containsValue(key) || COMMAND_LINE_ONLY.contains(key)) {
+            return Optional.empty();
+        }
+        return ServerFlags.find(key).filter(flag -> flag.type() != Type.IGNORED);
+    }
+
+    private void set(ServerFlag flag, String key, Node value) {
+        switch (flag.type()) {
+            case BOOL -> set(flag, key, bool(key, value));
+            case UNSIGNED, UNSIGNED_32, INTEGER -> set(flag, key, integer(flag, key, value));
+            case DURATION -> set(flag, key, integer(flag, key, value) + "ns");
+            case LIST -> set(flag, key, list(key, value));
+            case SETTINGS -> settings(flag, key, value);
+            case COMMA_SEPARATED ->
+                    set(
+                            flag,
+                            key,
+                            NESTED_KEYS.containsKey(key) ? list(key, value) : text(key, value));
+            case STRING,
+                    PASSWORD,
+                    USER,
+                    URLS,
+                    ORIGINS,
+                    CLUSTER_STATE,
+                    DISCOVERY_FALLBACK,
+                    V2_DEPRECATION,
+                    LOG_LEVEL,
+                    FEATURE_GATES,
+                    IGNORED ->
+                    set(flag, key, text(key, value));
+        }
+    }
+
+    private void set(ServerFlag flag, String key, String text) {
+        if (text.isEmpty() && flag.type() != Type.STRING) return;
+        try {
+            values.set(flag, text);
+        } catch (InvalidValueException e) {
+            throw new ConfigException(
+                    switch (flag.type()) {
+                        case URLS -> "unexpected error setting up " + key + ": " + e.getMessage();
+                        case CLUSTER_STATE -> "unexpected clusterState \"" + text + "\"";
+                        default ->
+                                "invalid value \""
+                                        + flag.redact(text)
+                                        + "\" for "
+                                        + key
+                                        + ": "
+                                        + e.getMessage();
+                    },
+                    e);
+        }
+    }
+
+    private String text(String key, Node value) {
+        if (value instanceof ScalarNode scalar && kind(value).equals("string")) {
+            return scalar.getValue();
+        }
+        throw typeMismatch(key, value, "text; put quotes around it");
+    }
+
+    private String bool(String key, Node value) {
+        if (value instanceof ScalarNode scalar) {
+            YamlScalar parsed = YamlScalar.of(scalar);
+            if (parsed.kind() == YamlScalar.Kind.BOOL) return parsed.text();
+        }
+        throw typeMismatch(key, value, "true or false");
+    }
+
+    private String integer(ServerFlag flag, String key, Node value) {
+        String expected =
+                flag.type() == Type.DURATION ? "a whole number of nanoseconds" : "a whole number";
+        if (!(value instanceof ScalarNode scalar) || !YamlScalar.of(scalar).isInteger()) {
+            throw typeMismatch(key, value, expected);
+        }
+        String text = YamlScalar.of(scalar).text();
+        if (text.startsWith("-") && flag.type() != Type.INTEGER) {
+            throw typeMismatch(key, value, expected + ", not negative");
+        }
+        return text;
+    }
+
+    private String list(String key, Node value) {
+        if (!(value instanceof SequenceNode sequence)) throw typeMismatch(key, value, "a list");
+        List<String> elements = new ArrayList<>();
+        for (Node element : sequence.getValue()) elements.add(text(key, element));
+        return String.join(",", elements);
+    }
+
+    private void settings(ServerFlag flag, String key, Node value) {
+        String expected = "a map from plugin to a map of settings";
+        if (!(value instanceof MappingNode plugins)) throw typeMismatch(key, value, expected);
+        for (NodeTuple plugin : plugins.getValue()) {
+            if (!(plugin.getValueNode() instanceof MappingNode pairs)) {
+                throw typeMismatch(key, plugin.getValueNode(), expected);
+            }
+            for (NodeTuple pair : pairs.getValue()) {
+                if (!(pair.getValueNode() instanceof ScalarNode scalar)) {
+                    throw typeMismatch(key, pair.getValueNode(), expected);
+                }
+                String name = key("", plugin.getKeyNode()) + "." + key("", pair.getKeyNode());
+                set(flag, key, name + "=" + scalar.getValue());
+            }
+        }
+    }
+
+    private ConfigException typeMismatch(String key, Node value, String expected) {
+        String displayed =
+                value instanceof ScalarNode scalar ? " " + redact(key, scalar.getValue()) : "";
+        return new ConfigException(
+                "error unmarshaling JSON: "
+                        + path
+                        + " line "
+                        + line(value)
+                        + ": cannot unmarshal "
+                        + kind(value)
+                        + displayed
+                        + " into "
+                        + key
+                        + ", which must be "
+                        + expected);
+    }
+
+    private static String redact(String key, String text) {
+        Optional<ServerFlag> flag = flag(key);
+        // A scalar in the place of a map may be one of the passwords that belong in it.
+        boolean secret =
+                flag.map(known -> known.type() == Type.SETTINGS)
+                        .orElse(key.startsWith("discovery-config"));
+        return secret ? Redaction.MASK : flag.map(known -> known.redact(text)).orElse(text);
+    }
+
+    private void warnUnknownKey(String key, Node node) {
+        List<String> known = new ArrayList<>(NESTED_KEYS.keySet());
+        for (ServerFlag flag : ServerFlags.ALL) {
+            if (flag(flag.name()).isPresent()) known.add(flag.name());
+        }
+        String lower = key.toLowerCase(Locale.ROOT);
+        Optional<String> inBlock =
+                NESTED_KEYS.entrySet().stream()
+                        .filter(entry -> entry.getValue().equals(lower))
+                        .map(Map.Entry::getKey)
+                        .findFirst();
+        Optional<String> nearest = inBlock.or(() -> ClosestMatch.find(lower, known));
+        log.warn(
+                "ignored a key of the configuration file that is not known",
+                "path",
+                path.toString(),
+                "line",
+                line(node),
+                "key",
+                key,
+                "nearest-known-key",
+                nearest.orElse(""));
+    }
+
+    private void warnIfDuplicate(String key, Node node) {
+        Integer previousLine = lineByKey.put(key, line(node));
+        if (previousLine == null) return;
+        log.warn(
+                "a key of the configuration file stands there twice; the last one counts",
+                "path",
+                path.toString(),
+                "key",
+                key,
+                "line",
+                previousLine,
+                "line-that-counts",
+                line(node));
+    }
+
+    private static int line(Node node) {
+        return node.getStartMark().map(mark -> mark.getLine() + 1).orElse(0);
+    }
+
+    private static boolean isNull(Node node) {
+        return node instanceof ScalarNode scalar
+                && YamlScalar.of(scalar).kind() == YamlScalar.Kind.NULL;
+    }
+
+    /** What a node is, in the words of Go's JSON errors. */
+    private static String kind(Node node) {
+        if (node instanceof MappingNode) return "object";
+        if (node instanceof SequenceNode) return "array";
+        return YamlScalar.of((ScalarNode) node).kind().name().toLowerCase(Locale.ROOT);
+    }
+
+    private static Map<String, String> nestedKeys() {
+        Map<String, String> blocks = new HashMap<>();
+        for (String key :
+                List.of(
+                        "cert-file",
+                        "key-file",
+                        "client-cert-file",
+                        "client-key-file",
+                        "client-cert-auth",
+                        "trusted-ca-file",
+                        "auto-tls")) {
+            blocks.put("client-transport-security." + key, key);
+            blocks.put("peer-transport-security." + key, "peer-" + key);
+        }
+        blocks.put("client-transport-security.allowed-hostname", "client-cert-allowed-hostname");
+        blocks.put("peer-transport-security.allowed-cn", "peer-cert-allowed-cn");
+        blocks.put("peer-transport-security.allowed-hostname", "peer-cert-allowed-hostname");
+        blocks.put(
+                "peer-transport-security.skip-client-san-verification",
+                "peer-skip-client-san-verification");
+        blocks.put("socket-options.reuse-port", "socket-reuse-port");
+        blocks.put("socket-options.reuse-address", "socket-reuse-address");
+        String discovery = "discovery-config.";
+        blocks.put(discovery + "token", "discovery-token");
+        for (String key :
+                List.of(
+                        "endpoints",
+                        "dial-timeout",
+                        "request-timeout",
+                        "keepalive-time",
+                        "keepalive-timeout")) {
+            blocks.put(discovery + "client." + key, "discovery-" + key);
+        }
+        for (String key :
+                List.of(
+                        "cert",
+                        "key",
+                        "cacert",
+                        "insecure-transport",
+                        "insecure-skip-tls-verify")) {
+            blocks.put(discovery + "client.secure." + key, "discovery-" + key);
+        }
+        blocks.put(discovery + "client.auth.username", "discovery-user");
+        blocks.put(discovery + "client.auth.password", "discovery-password");
+        return Map.copyOf(blocks);
+    }
+}

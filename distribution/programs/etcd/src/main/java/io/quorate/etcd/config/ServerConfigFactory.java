@@ -1,0 +1,624 @@
+package io.quorate.etcd.config;
+
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.Redaction;
+import io.quorate.api.common.RotatingFile;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.tls.TlsConfig;
+import io.quorate.api.tls.TlsPolicy;
+import io.quorate.engine.auth.TokenConfig;
+import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
+import io.quorate.engine.node.config.MaintenanceConfig.CompactionThrottle;
+import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.config.ServerConfig.Addresses;
+import io.quorate.engine.server.config.ServerConfig.Audit;
+import io.quorate.engine.server.config.ServerConfig.Auth;
+import io.quorate.engine.server.config.ServerConfig.Bootstrap;
+import io.quorate.engine.server.config.ServerConfig.Cluster;
+import io.quorate.engine.server.config.ServerConfig.DiscoveryRegistry;
+import io.quorate.engine.server.config.ServerConfig.HostOptions;
+import io.quorate.engine.server.config.ServerConfig.Http;
+import io.quorate.engine.server.config.ServerConfig.Limits;
+import io.quorate.engine.server.config.ServerConfig.Policies;
+import io.quorate.engine.server.config.ServerConfig.Raft;
+import io.quorate.engine.server.config.ServerConfig.Security;
+import io.quorate.engine.server.config.ServerConfig.Storage;
+import io.quorate.engine.service.discovery.TokenLimits;
+import io.quorate.engine.service.policy.RequestLimit;
+import io.quorate.etcd.flags.ExtensionFlags;
+import io.quorate.etcd.flags.FeatureGates;
+import io.quorate.etcd.flags.ParsedFlags;
+import io.quorate.etcd.flags.ServerFlag;
+import io.quorate.etcd.flags.ServerFlag.Support;
+import io.quorate.etcd.flags.ServerFlags;
+import io.quorate.etcd.format.GoDurations;
+import io.quorate.etcd.logging.Log;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * From flag values to the configuration of a server, with etcd's checks in etcd's order, so that of
+ * several mistakes the same one is reported first.
+ */
+public final class ServerConfigFactory {
+    private static final String DEFAULT_NAME = "default";
+    private static final String DEFAULT_CLUSTER = "default=http://localhost:2380";
+
+    private final ParsedFlags values;
+    private final boolean fromFile;
+    private final Log log;
+
+    private ServerConfigFactory(ParsedFlags values, boolean fromFile, Log log) {
+        this.values = values;
+        this.fromFile = fromFile;
+        this.log = log;
+    }
+
+    /**
+     * Sets the log up, checks everything and builds the configuration.
+     *
+     * @param fromFile whether a configuration file was read instead of flags and environment
+     * @param home folder of the installation, whose {@code plugins} is the default for plugins
+     * @throws ConfigException with the words for the operator
+     */
+    public static ServerConfig build(
+            ParsedFlags values, boolean fromFile, Optional<Path> home, Log log) {
+        return build(values, fromFile, home, log, List.of("etcd"));
+    }
+
+    /**
+     * As above.
+     *
+     * @param commandLine for /debug/vars, without secrets
+     */
+    public static ServerConfig build(
+            ParsedFlags values,
+            boolean fromFile,
+            Optional<Path> home,
+            Log log,
+            List<String> commandLine) {
+        return new ServerConfigFactory(values, fromFile, log).build(home, commandLine);
+    }
+
+    private ServerConfig build(Optional<Path> home, List<String> commandLine) {
+        if (values.string("discovery-fallback").equals("proxy")) {
+            throw new ConfigException(
+                    "v2 proxy is deprecated, and --discovery-fallback can't be configured as"
+                            + " \"proxy\"");
+        }
+        configureLogging();
+        Addresses addresses = addresses();
+        DiscoverySelection.check(values);
+        Raft raft = raft();
+        if (isAdvertiseClientUrlMissing()) {
+            throw new ConfigException(
+                    "--advertise-client-urls is required when --listen-client-urls is set"
+                            + " explicitly");
+        }
+        checkModes();
+        rejectUnsupportedFlags();
+        rejectPublishedCredentials();
+        String name = values.string("name");
+        warnIfDefaultName(name);
+        TlsPolicy tlsPolicy = tlsPolicy();
+        warnAboutIgnoredFlags();
+        Addresses detected = detectHost(addresses);
+        return new ServerConfig(
+                name,
+                dataDir(name),
+                path("wal-dir"),
+                detected,
+                bootstrap(name, detected),
+                raft,
+                limits(),
+                maintenance(),
+                storage(home),
+                cluster(),
+                new Http(
+                        corsOrigins(),
+                        new HashSet<>(values.list("host-whitelist")),
+                        values.bool("enable-grpc-gateway"),
+                        ExtensionFlags.of(values),
+                        discoveryRegistry(),
+                        commandLine),
+                security(tlsPolicy),
+                auth(),
+                new HostOptions(
+                        values.bool("socket-reuse-port"),
+                        values.bool("memory-mlock"),
+                        values.integer("bootstrap-defrag-threshold-megabytes")),
+                new Policies(audit(), requestLimits()),
+                FeatureGates.list(gates()));
+    }
+
+    /** The default is {@code *}, as in etcd, but only an explicit {@code *} lists all origins. */
+    private Set<String> corsOrigins() {
+        Set<String> origins = new HashSet<>(values.list("cors"));
+        if (!values.isSet("cors")) origins.remove("*");
+        return origins;
+    }
+
+    private void configureLogging() {
+        switch (values.string("logger")) {
+            case "zap" -> {}
+            case "capnslog" -> throw new ConfigException("--logger=capnslog is removed in v3.5");
+            default ->
+                    throw new ConfigException(
+                            "unknown logger option \"" + values.string("logger") + "\"");
+        }
+        Log.Settings settings =
+                new Log.Settings(
+                        Log.Level.parse(values.string("log-level")),
+                        Log.Format.parse(values.string("log-format")));
+        Optional<RotatingFile.RotationConfig> rotation = Optional.empty();
+        if (values.bool("enable-log-rotation")) {
+            checkRotationOutputs(values.list("log-outputs"));
+            rotation = Optional.of(rotation("log-rotation-config-json"));
+        }
+        log.configure(settings, values.list("log-outputs"), rotation);
+    }
+
+    private RotatingFile.RotationConfig rotation(String flag) {
+        try {
+            return RotatingFile.RotationConfig.parse(values.string(flag));
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(e.getMessage(), e);
+        }
+    }
+
+    /** One file can be rotated, perhaps beside outputs that are no files. */
+    private static void checkRotationOutputs(List<String> outputs) {
+        Set<String> streams = Set.of("default", "stderr", "stdout");
+        long files = outputs.stream().filter(output -> !streams.contains(output)).count();
+        if (files == 1 || files == 0 && outputs.size() > 1) return;
+        throw new ConfigException(
+                "--log-outputs requires a single file path when --log-rotate-config-json is"
+                        + " defined");
+    }
+
+    private Addresses addresses() {
+        Addresses addresses =
+                new Addresses(
+                        urls("listen-peer-urls"),
+                        urls("listen-client-urls"),
+                        urls("listen-client-http-urls"),
+                        urls("listen-metrics-urls"),
+                        urls("initial-advertise-peer-urls"),
+                        isAdvertiseClientUrlMissing() ? List.of() : urls("advertise-client-urls"));
+        if (addresses.listenClientHttp().isEmpty()) {
+            log.warn(
+                    "Running http and grpc server on single port. This is not recommended for"
+                            + " production.");
+        }
+        return addresses;
+    }
+
+    /** The URLs of a flag; an empty text stands for the default. */
+    private List<MemberUrl> urls(String flag) {
+        String text = values.string(flag);
+        try {
+            return MemberUrl.parseList(
+                    text.isEmpty() ? ServerFlags.get(flag).defaultValue() : text);
+        } catch (InvalidValueException e) {
+            throw new ConfigException(e.getMessage(), e);
+        }
+    }
+
+    /** On the command line, a member that listens must also say where clients find it. */
+    private boolean isAdvertiseClientUrlMissing() {
+        return !fromFile
+                && values.isSet("listen-client-urls")
+                && !values.isSet("advertise-client-urls");
+    }
+
+    private Raft raft() {
+        return new Raft(
+                values.integer("snapshot-count"),
+                values.integer("snapshot-catchup-entries"),
+                Duration.ofMillis(values.integer("heartbeat-interval")),
+                Duration.ofMillis(values.integer("election-timeout")),
+                values.bool("pre-vote"),
+                FeatureGates.isEnabled("LeaseCheckpoint", gates()));
+    }
+
+    private String gates() {
+        return FeatureGates.normalize(values.string("feature-gates"));
+    }
+
+    private void checkModes() {
+        String mode = values.string("auto-compaction-mode");
+        if (mode.isEmpty()) throw new ConfigException("undefined auto-compaction-mode");
+        if (!mode.equals("periodic") && !mode.equals("revision")) {
+            throw new ConfigException("unknown auto-compaction-mode \"" + mode + "\"");
+        }
+        if (values.duration("compact-hash-check-time").compareTo(Duration.ZERO) <= 0) {
+            throw new ConfigException(
+                    "--compact-hash-check-time must be >0 (set to "
+                            + GoDurations.format(values.duration("compact-hash-check-time"))
+                            + ")");
+        }
+    }
+
+    /** Flags of etcd that this release does not have yet keep their default, or the start fails. */
+    private void rejectUnsupportedFlags() {
+        FeatureGates.check(gates());
+        for (String name : values.names()) {
+            ServerFlag flag = ServerFlags.get(name);
+            if (flag.support() != Support.DEFAULT_ONLY || flag.isDefault(values.string(name))) {
+                continue;
+            }
+            String defaultValue =
+                    flag.displayedDefault().isEmpty() ? "empty" : flag.displayedDefault();
+            throw new ConfigException(
+                    "flag --"
+                            + name
+                            + " is not supported by this release yet; remove it or keep its default"
+                            + " ("
+                            + defaultValue
+                            + ")");
+        }
+    }
+
+    /** These URLs are served to clients, for example in the member list. */
+    private void rejectPublishedCredentials() {
+        for (String name :
+                List.of(
+                        "advertise-client-urls",
+                        "initial-advertise-peer-urls",
+                        "initial-cluster",
+                        "discovery-service-url")) {
+            String text = values.string(name);
+            if (Redaction.maskUrlCredentials(text).equals(text)) continue;
+            throw new ConfigException(
+                    "--"
+                            + name
+                            + " is published to clients; remove the user name and password from"
+                            + " it");
+        }
+    }
+
+    private void warnAboutIgnoredFlags() {
+        if (values.isSet("max-snapshots")) {
+            log.warn("--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.");
+        }
+        if (values.isSet("v2-deprecation")) {
+            log.warn(
+                    "--v2-deprecation is deprecated and scheduled for removal in v3.8. The default"
+                            + " value is enforced, ignoring user input.");
+        }
+        for (String name : values.names()) {
+            ServerFlag flag = ServerFlags.get(name);
+            if (flag.type() == ServerFlag.Type.IGNORED) {
+                log.warn("flag is no longer supported - ignoring", "flag-name", name);
+            } else if (flag.support() == Support.NO_EFFECT
+                    && !flag.isDefault(values.string(name))) {
+                log.warn(
+                        "flag has no effect in this release",
+                        "flag-name",
+                        name,
+                        "reason",
+                        flag.note());
+            }
+        }
+    }
+
+    private void warnIfDefaultName(String name) {
+        if (!name.equals(DEFAULT_NAME)) return;
+        log.warn(
+                "it isn't recommended to use default name, please set a value for --name. Note that"
+                        + " etcd might run into issue when multiple members have the same default"
+                        + " name",
+                "name",
+                name);
+    }
+
+    private TlsPolicy tlsPolicy() {
+        try {
+            return new TlsPolicy(
+                    values.string("tls-min-version"),
+                    values.string("tls-max-version"),
+                    values.list("cipher-suites"));
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(e.getMessage(), e);
+        }
+    }
+
+    private Security security(TlsPolicy tlsPolicy) {
+        long years = values.integer("self-signed-cert-validity");
+        return new Security(
+                tlsFiles("", "client-crl-file", List.of(), "client-cert-allowed-hostname", false),
+                values.bool("auto-tls"),
+                peerFiles(),
+                values.bool("peer-auto-tls"),
+                fromFile && years == 0 ? 1 : years,
+                tlsPolicy);
+    }
+
+    private TlsConfig peerFiles() {
+        TlsConfig files =
+                tlsFiles(
+                        "peer-",
+                        "peer-crl-file",
+                        values.list("peer-cert-allowed-cn"),
+                        "peer-cert-allowed-hostname",
+                        values.bool("peer-skip-client-san-verification"));
+        String domain = values.string("discovery-srv");
+        // A server that any authority vouches for must at least belong to the domain (DN-06).
+        boolean verifyDomain = !domain.isEmpty() && files.trustedCa().isEmpty();
+        return verifyDomain ? files.withServerName(domain) : files;
+    }
+
+    private TlsConfig tlsFiles(
+            String prefix, String crl, List<String> names, String hosts, boolean skipClientSan) {
+        return new TlsConfig(
+                path(prefix + "cert-file"),
+                path(prefix + "key-file"),
+                path(prefix + "client-cert-file"),
+                path(prefix + "client-key-file"),
+                path(prefix + "trusted-ca-file"),
+                values.bool(prefix + "client-cert-auth"),
+                path(crl),
+                names,
+                values.list(hosts),
+                skipClientSan,
+                false);
+    }
+
+    /** Default advertised URLs are useless to others when all addresses are listened on (CF-11). */
+    private Addresses detectHost(Addresses addresses) {
+        boolean peer =
+                isDefault(addresses.advertisePeer(), "initial-advertise-peer-urls")
+                        && listensOnAllInterfaces(addresses.listenPeer());
+        boolean client =
+                isDefault(addresses.advertiseClient(), "advertise-client-urls")
+                        && listensOnAllInterfaces(addresses.listenClient());
+        if (!peer && !client) return addresses;
+        Optional<String> host = DefaultHost.find();
+        if (host.isEmpty()) {
+            log.info("failed to detect default host");
+            return addresses;
+        }
+        log.info("detected default host for advertise", "host", host.get());
+        return new Addresses(
+                addresses.listenPeer(),
+                addresses.listenClient(),
+                addresses.listenClientHttp(),
+                addresses.listenMetrics(),
+                peer ? withHost(host.get(), addresses.listenPeer()) : addresses.advertisePeer(),
+                client
+                        ? withHost(host.get(), addresses.listenClient())
+                        : addresses.advertiseClient());
+    }
+
+    private static boolean isDefault(List<MemberUrl> urls, String flag) {
+        return MemberUrl.toStrings(urls).equals(List.of(ServerFlags.get(flag).defaultValue()));
+    }
+
+    private static boolean listensOnAllInterfaces(List<MemberUrl> urls) {
+        return urls.getFirst().host().equals("0.0.0.0");
+    }
+
+    private static List<MemberUrl> withHost(String host, List<MemberUrl> listen) {
+        return List.of(MemberUrl.of("http", host, listen.getFirst().port()));
+    }
+
+    /** A member that is given a name alone is a cluster of itself. */
+    private Bootstrap bootstrap(String name, Addresses addresses) {
+        String cluster = values.string("initial-cluster");
+        if (!name.equals(DEFAULT_NAME) && cluster.equals(DEFAULT_CLUSTER)) {
+            String member = name.isEmpty() ? DEFAULT_NAME : name;
+            StringBuilder pairs = new StringBuilder();
+            for (MemberUrl url : addresses.advertisePeer()) {
+                pairs.append(pairs.isEmpty() ? "" : ",").append(member).append('=').append(url);
+            }
+            cluster = pairs.toString();
+        }
+        DiscoverySelection discovery = DiscoverySelection.of(values, cluster);
+        return new Bootstrap(
+                discovery.plugin(),
+                discovery.settings(),
+                values.string("initial-cluster-state").equals("existing"),
+                values.string("initial-cluster-token"));
+    }
+
+    private Optional<DiscoveryRegistry> discoveryRegistry() {
+        String path = values.string("discovery-service-path");
+        if (path.isEmpty()) return Optional.empty();
+        try {
+            TokenLimits limits =
+                    new TokenLimits(
+                            values.duration("discovery-service-max-age"),
+                            intValue("discovery-service-rate"));
+            return Optional.of(
+                    new DiscoveryRegistry(path, values.string("discovery-service-url"), limits));
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(
+                    "--discovery-service-max-age must be a second or more, and"
+                            + " --discovery-service-rate one or more",
+                    e);
+        }
+    }
+
+    private Cluster cluster() {
+        String transport = values.string("transport");
+        return new Cluster(
+                transport,
+                values.pluginSettings(transport, "transport-setting", "transport", "transport"),
+                values.bool("strict-reconfig-check"),
+                intValue("max-learners"),
+                values.bool("force-new-cluster"),
+                values.bool("initial-election-tick-advance"));
+    }
+
+    private Audit audit() {
+        String mode = values.string("audit-log-calls");
+        if (!mode.equals("writes") && !mode.equals("all")) {
+            throw new ConfigException(
+                    "--audit-log-calls is \"" + mode + "\"; it must be writes or all");
+        }
+        String plugin = values.string("audit-plugin");
+        return new Audit(
+                mode.equals("all"),
+                path("audit-log"),
+                rotation("audit-log-rotation-config-json"),
+                plugin.isEmpty() ? Optional.empty() : Optional.of(plugin),
+                values.pluginSettings(plugin, "audit-setting", "audit plugin", "audit-plugin"));
+    }
+
+    private List<RequestLimit> requestLimits() {
+        try {
+            return values.list("limits").stream().map(RequestLimit::parse).toList();
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException("--limits: " + e.getMessage(), e);
+        }
+    }
+
+    private Auth auth() {
+        try {
+            return new Auth(
+                    TokenConfig.parse(
+                            values.string("auth-token"),
+                            Duration.ofSeconds(values.integer("auth-token-ttl")),
+                            ServerConfigFactory::parseTokenTtl),
+                    intValue("bcrypt-cost"));
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(e.getMessage());
+        }
+    }
+
+    private static Duration parseTokenTtl(String text) {
+        try {
+            return GoDurations.parse(text);
+        } catch (InvalidValueException e) {
+            throw new IllegalArgumentException(TokenConfig.INVALID_OPTIONS, e);
+        }
+    }
+
+    private Limits limits() {
+        return new Limits(
+                intValue("max-request-bytes"),
+                intValue("max-txn-ops"),
+                values.integer("max-concurrent-streams"),
+                values.duration("grpc-keepalive-min-time"),
+                values.duration("grpc-keepalive-interval"),
+                values.duration("grpc-keepalive-timeout"),
+                values.duration("warning-unary-request-duration"),
+                values.duration("watch-progress-notify-interval"),
+                values.string("metrics").equals("extensive"));
+    }
+
+    private MaintenanceConfig maintenance() {
+        boolean compactHashCheck = FeatureGates.isEnabled("CompactHashCheck", gates());
+        return new MaintenanceConfig(
+                values.integer("quota-backend-bytes"),
+                autoCompaction(),
+                new CorruptCheck(
+                        FeatureGates.isEnabled("InitialCorruptCheck", gates()),
+                        clampToZero(values.duration("corrupt-check-time")),
+                        compactHashCheck
+                                ? values.duration("compact-hash-check-time")
+                                : Duration.ZERO),
+                compactionPace(),
+                values.duration("warning-apply-duration"));
+    }
+
+    /** As in etcd, 0 is not set, and a negative interval none. */
+    private CompactionThrottle compactionPace() {
+        int batchLimit = intValue("compaction-batch-limit");
+        Duration pause = values.duration("compaction-sleep-interval");
+        return new CompactionThrottle(
+                batchLimit <= 0 ? CompactionThrottle.DEFAULT.batchLimit() : batchLimit,
+                pause.isZero() ? CompactionThrottle.DEFAULT.pause() : clampToZero(pause));
+    }
+
+    private static Duration clampToZero(Duration duration) {
+        return duration.isNegative() ? Duration.ZERO : duration;
+    }
+
+    /** Reads the retention (SE-60 to SE-62): a whole number means hours, or revisions. */
+    private AutoCompaction autoCompaction() {
+        String retention = values.string("auto-compaction-retention");
+        boolean revisions = values.string("auto-compaction-mode").equals("revision");
+        boolean isInteger = retention.matches("\\+?\\d{1,18}");
+        Duration period;
+        try {
+            period =
+                    isInteger
+                            ? Duration.ofHours(Long.parseLong(retention))
+                            : GoDurations.parse(retention);
+        } catch (InvalidValueException | ArithmeticException e) {
+            throw new ConfigException(
+                    "error parsing CompactionRetention: time: invalid duration \""
+                            + retention
+                            + "\"",
+                    e);
+        }
+        if (period.isNegative()) {
+            throw new ConfigException(
+                    "--auto-compaction-retention must be >=0 (set to " + retention + ")");
+        }
+        if (period.isZero()) return new AutoCompaction.Off();
+        if (!revisions) return new AutoCompaction.Periodic(period);
+        // As in etcd, a duration in the place of a number is its nanoseconds.
+        return new AutoCompaction.Revisions(
+                isInteger ? Long.parseLong(retention) : period.toNanos());
+    }
+
+    private int intValue(String flag) {
+        long number = values.integer(flag);
+        if (number <= Integer.MAX_VALUE) return (int) number;
+        throw new ConfigException("--" + flag + " must be at most " + Integer.MAX_VALUE);
+    }
+
+    private Storage storage(Optional<Path> home) {
+        Map<String, Map<String, String>> settings = values.settings("storage-setting");
+        return new Storage(
+                values.string("storage-log"),
+                values.string("storage-state"),
+                settings,
+                plugins(values, home),
+                values.list("plugins"));
+    }
+
+    /**
+     * The directory of further plugins. The default one may be missing; one that was named is meant
+     * to hold some.
+     */
+    static Optional<Path> plugins(ParsedFlags values, Optional<Path> home) {
+        Optional<Path> explicit = path(values, "plugins-dir");
+        if (explicit.isPresent() && !Files.isDirectory(explicit.get())) {
+            throw new ConfigException("--plugins-dir=" + explicit.get() + " is not a directory");
+        }
+        return explicit.or(() -> home.map(directory -> directory.resolve("plugins")));
+    }
+
+    private Path dataDir(String name) {
+        Optional<Path> explicit = path("data-dir");
+        if (explicit.isPresent()) return explicit.get();
+        String derived = name + ".etcd";
+        log.warn("'data-dir' was empty; using default", "data-dir", derived);
+        return Path.of(derived);
+    }
+
+    private Optional<Path> path(String flag) {
+        return path(values, flag);
+    }
+
+    private static Optional<Path> path(ParsedFlags values, String flag) {
+        String text = values.string(flag);
+        if (text.indexOf('\0') >= 0) {
+            throw new ConfigException("--" + flag + " has a NUL character");
+        }
+        return text.isEmpty() ? Optional.empty() : Optional.of(Path.of(text));
+    }
+}

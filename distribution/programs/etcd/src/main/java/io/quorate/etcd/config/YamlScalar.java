@@ -1,0 +1,111 @@
+package io.quorate.etcd.config;
+
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.common.ScalarStyle;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
+import org.snakeyaml.engine.v2.nodes.Tag;
+import org.snakeyaml.engine.v2.resolver.ScalarResolver;
+
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * What a word of a configuration file stands for. etcd reads YAML 1.1 as Go's library has it, and
+ * so do the programs that write such files: Python prints {@code True}, templates {@code ~}, and a
+ * large number becomes {@code 8e9} (CF-02).
+ *
+ * @param kind in the words of Go's JSON errors
+ * @param text of a bool {@code true} or {@code false}, of a whole number its decimal digits; all
+ *     else as written
+ */
+record YamlScalar(Kind kind, String text) {
+    /** Kinds of values. */
+    enum Kind {
+        NULL,
+        BOOL,
+        NUMBER,
+        STRING
+    }
+
+    private static final Set<String> NULLS = Set.of("", "~", "null", "Null", "NULL");
+    private static final Set<String> TRUE = Set.of("y", "yes", "true", "on");
+    private static final Set<String> FALSE = Set.of("n", "no", "false", "off");
+
+    private static final Pattern INTEGER =
+            Pattern.compile(
+                    "([+-]?)(?:0x(?<hex>[0-9a-fA-F]+)|0b(?<binary>[01]+)|0o?(?<octal>[0-7]+)"
+                            + "|(?<decimal>0|[1-9][0-9]*))");
+    private static final Pattern FLOAT =
+            Pattern.compile("[+-]?(\\.[0-9]+|[0-9]+(\\.[0-9]*)?)([eE][+-]?[0-9]+)?");
+
+    private static final ScalarResolver PLAIN =
+            LoadSettings.builder().build().getSchema().getScalarResolver();
+
+    /** Of a word in quotes, or behind a tag of its own, always a string. */
+    static YamlScalar of(ScalarNode node) {
+        String text = node.getValue();
+        boolean tagged =
+                node.getTag().equals(Tag.STR) && !PLAIN.resolve(text, true).equals(Tag.STR);
+        return node.getScalarStyle() == ScalarStyle.PLAIN && !tagged
+                ? plain(text)
+                : new YamlScalar(Kind.STRING, text);
+    }
+
+    private static YamlScalar plain(String text) {
+        if (NULLS.contains(text)) return new YamlScalar(Kind.NULL, text);
+        Optional<Boolean> bool = parseBoolean(text);
+        if (bool.isPresent()) return new YamlScalar(Kind.BOOL, bool.get().toString());
+        String digits = text.replace("_", "");
+        Matcher integer = INTEGER.matcher(digits);
+        if (integer.matches()) return new YamlScalar(Kind.NUMBER, parseInteger(integer).toString());
+        if (FLOAT.matcher(digits).matches()) {
+            return new YamlScalar(Kind.NUMBER, normalizeFloat(digits));
+        }
+        return new YamlScalar(Kind.STRING, text);
+    }
+
+    /** In small letters, in capitals, or with a first one, but not mixed. */
+    private static Optional<Boolean> parseBoolean(String text) {
+        String lower = text.toLowerCase(Locale.ROOT);
+        boolean validCase =
+                text.equals(lower)
+                        || text.equals(text.toUpperCase(Locale.ROOT))
+                        || text.substring(1).equals(lower.substring(1));
+        if (validCase && TRUE.contains(lower)) return Optional.of(true);
+        return validCase && FALSE.contains(lower) ? Optional.of(false) : Optional.empty();
+    }
+
+    private static BigInteger parseInteger(Matcher integer) {
+        BigInteger magnitude =
+                integer.group("hex") != null
+                        ? new BigInteger(integer.group("hex"), 16)
+                        : integer.group("binary") != null
+                                ? new BigInteger(integer.group("binary"), 2)
+                                : integer.group("octal") != null
+                                        ? new BigInteger(integer.group("octal"), 8)
+                                        : new BigInteger(integer.group("decimal"));
+        return integer.group(1).equals("-") ? magnitude.negate() : magnitude;
+    }
+
+    /** Digits alone where that is exact, as JSON prints it; a huge exponent stays as it is. */
+    private static String normalizeFloat(String digits) {
+        BigDecimal shortest;
+        try {
+            shortest = new BigDecimal(digits).stripTrailingZeros();
+        } catch (NumberFormatException | ArithmeticException exponentOutOfRange) {
+            return digits;
+        }
+        boolean integral = shortest.scale() <= 0 && shortest.scale() > -21;
+        return integral ? shortest.toBigInteger().toString() : digits;
+    }
+
+    /** Whether it is a number without a fraction. */
+    boolean isInteger() {
+        return kind == Kind.NUMBER && text.matches("-?[0-9]+");
+    }
+}

@@ -1,0 +1,70 @@
+package io.quorate.etcd.flags;
+
+import io.quorate.api.common.Redaction;
+import io.quorate.cli.flag.GoFlags;
+import io.quorate.cli.flag.UsageException;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+
+/** The command line of {@code etcd}, which Go's {@code flag} package reads there. */
+public final class CommandLine {
+    private CommandLine() {}
+
+    /**
+     * Flags of the arguments, checked one by one; the first bad one ends the reading.
+     *
+     * @throws UsageException for a flag that is unknown or has a bad value: the process says why,
+     *     shows how, and ends with 2
+     */
+    public static Arguments parse(List<String> arguments) throws UsageException {
+        GoFlags<ServerFlag> parsed = GoFlags.parse(arguments, ServerFlags::find, ServerFlags::hint);
+        ParsedFlags values = new ParsedFlags();
+        parsed.assignments().forEach(given -> values.set(given.flag(), given.text()));
+        return new Arguments(
+                values, parsed.remainingArgs().stream().findFirst(), parsed.helpRequested());
+    }
+
+    /**
+     * Returns the program name and the arguments without secrets.
+     *
+     * @param redactor {@link ServerFlag#redact} or {@link ServerFlag#redactForHttp}
+     */
+    public static List<String> redacted(
+            List<String> arguments, BiFunction<ServerFlag, String, String> redactor) {
+        List<String> result = new ArrayList<>(List.of("etcd"));
+        Optional<ServerFlag> pendingFlag = Optional.empty();
+        for (String argument : arguments) {
+            int equals = argument.indexOf('=');
+            if (pendingFlag.isPresent()) {
+                result.add(redactor.apply(pendingFlag.get(), argument));
+                pendingFlag = Optional.empty();
+            } else if (!argument.startsWith("-")) {
+                result.add(argument);
+            } else if (equals < 0) {
+                result.add(argument);
+                pendingFlag = findByArgument(argument).filter(flag -> !flag.type().isSwitch());
+            } else {
+                String value = argument.substring(equals + 1);
+                Optional<ServerFlag> flag = findByArgument(argument.substring(0, equals));
+                result.add(
+                        argument.substring(0, equals + 1)
+                                + flag.map(known -> redactor.apply(known, value))
+                                        .orElse(Redaction.MASK));
+            }
+        }
+        return result;
+    }
+
+    private static Optional<ServerFlag> findByArgument(String argument) {
+        return ServerFlags.find(argument.substring(argument.startsWith("--") ? 2 : 1));
+    }
+
+    /**
+     * @param positional the first argument that is no flag
+     * @param help whether help was asked for; nothing else counts then
+     */
+    public record Arguments(ParsedFlags values, Optional<String> positional, boolean help) {}
+}

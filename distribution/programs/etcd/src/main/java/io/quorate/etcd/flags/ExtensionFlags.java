@@ -1,0 +1,56 @@
+package io.quorate.etcd.flags;
+
+import io.quorate.engine.server.config.ServerConfig.Extensions;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Which front ends the flags ask for, and what those may show of the flags. */
+public final class ExtensionFlags {
+    static final ServerFlag CONSOLE =
+            ServerFlag.of(
+                    "enable-console",
+                    ServerFlag.Section.CONSOLE,
+                    ServerFlag.Type.BOOL,
+                    "true",
+                    "",
+                    ServerFlag.Support.SUPPORTED,
+                    "Serves the console for browsers, at /console.",
+                    "Off in the sample configuration.");
+
+    private static final List<String> NAMES = List.of("console", "v2");
+
+    private ExtensionFlags() {}
+
+    public static Extensions of(ParsedFlags values) {
+        Map<String, Boolean> enabled = new HashMap<>();
+        for (String name : NAMES) {
+            String flag = "enable-" + name;
+            // To be on by default is not to be asked for: a build may be without it.
+            if (values.isSet(flag) || !values.bool(flag)) enabled.put(name, values.bool(flag));
+        }
+        Map<String, String> changed = new HashMap<>();
+        for (String name : values.names()) {
+            ServerFlag flag = ServerFlags.get(name);
+            if (!flag.isDefault(values.string(name))) {
+                changed.put(name, redactedValue(flag, values));
+            }
+        }
+        return new Extensions(enabled, changed);
+    }
+
+    private static String redactedValue(ServerFlag flag, ParsedFlags values) {
+        if (flag.type() != ServerFlag.Type.SETTINGS) {
+            return flag.redactForHttp(values.string(flag.name()));
+        }
+        StringBuilder result = new StringBuilder();
+        values.settings(flag.name())
+                .forEach((plugin, settings) -> {
+                    for (String key : settings.keySet()) {
+                        result.append(" %s.%s=***".formatted(plugin, key));
+                    }
+                });
+        return result.toString().strip();
+    }
+}

@@ -1,0 +1,126 @@
+package io.quorate.etcd.flags;
+
+import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.server.config.ServerConfig.Feature;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** The value of {@code --feature-gates} (FL-100). */
+public final class FeatureGates {
+    /** Every gate of etcd 3.7 and its default. */
+    private static final Map<String, Boolean> DEFAULTS =
+            Map.ofEntries(
+                    Map.entry("AllAlpha", false),
+                    Map.entry("AllBeta", false),
+                    Map.entry("CompactHashCheck", false),
+                    Map.entry("FastLeaseKeepAlive", true),
+                    Map.entry("InitialCorruptCheck", false),
+                    Map.entry("LeaseCheckpoint", false),
+                    Map.entry("LeaseCheckpointPersist", false),
+                    Map.entry("PriorityRequest", false),
+                    Map.entry("SetMemberLocalAddr", false),
+                    Map.entry("StopGRPCServiceOnDefrag", false),
+                    Map.entry("TxnModeWriteWithSharedBuffer", true));
+
+    private static final Set<String> BETA =
+            Set.of("AllBeta", "FastLeaseKeepAlive", "TxnModeWriteWithSharedBuffer");
+
+    /** Gates that this release serves at any value; the others at their default only. */
+    private static final Set<String> SUPPORTED =
+            Set.of(
+                    "CompactHashCheck",
+                    "InitialCorruptCheck",
+                    "LeaseCheckpoint",
+                    "LeaseCheckpointPersist");
+
+    private FeatureGates() {}
+
+    /**
+     * Refuses what this release does not have, and gates that do not fit each other.
+     *
+     * @param text a valid value
+     */
+    public static void check(String text) {
+        for (String gate : nonDefault(text).keySet()) {
+            if (!SUPPORTED.contains(gate)) {
+                throw new ConfigException(
+                        "feature gate "
+                                + gate
+                                + " is not supported by this release yet; remove it or keep its"
+                                + " default ("
+                                + DEFAULTS.get(gate)
+                                + ")");
+            }
+        }
+        if (isEnabled("LeaseCheckpointPersist", text) && !isEnabled("LeaseCheckpoint", text)) {
+            throw new ConfigException(
+                    "enabling feature gate LeaseCheckpointPersist requires enabling feature gate"
+                            + " LeaseCheckpoint");
+        }
+    }
+
+    /**
+     * All gates with their stage, sorted by name.
+     *
+     * @param text a valid value
+     */
+    public static List<Feature> list(String text) {
+        return DEFAULTS.keySet().stream()
+                .sorted()
+                .map(gate -> new Feature(gate, stage(gate), isEnabled(gate, text)))
+                .toList();
+    }
+
+    private static String stage(String gate) {
+        return BETA.contains(gate) ? "BETA" : "ALPHA";
+    }
+
+    /** The gates that are not at their default, sorted; empty when all are. */
+    public static String normalize(String text) {
+        StringBuilder result = new StringBuilder();
+        nonDefault(text)
+                .forEach((gate, enabled) ->
+                        result.append(result.isEmpty() ? "" : ",")
+                                .append(gate)
+                                .append('=')
+                                .append(enabled));
+        return result.toString();
+    }
+
+    private static TreeMap<String, Boolean> nonDefault(String text) {
+        TreeMap<String, Boolean> nonDefault = new TreeMap<>();
+        for (String part : text.split(",")) {
+            if (part.isBlank()) continue;
+            int equals = part.indexOf('=');
+            String gate = (equals < 0 ? part : part.substring(0, equals)).strip();
+            if (equals < 0) throw new InvalidValueException("missing bool value for " + gate);
+            boolean enabled = parseEnabled(gate, part.substring(equals + 1).strip());
+            if (!DEFAULTS.containsKey(gate)) {
+                throw new InvalidValueException("unrecognized feature gate: " + gate);
+            }
+            if (enabled != DEFAULTS.get(gate)) nonDefault.put(gate, enabled);
+        }
+        return nonDefault;
+    }
+
+    /**
+     * @param text a valid value
+     */
+    public static boolean isEnabled(String gate, String text) {
+        return nonDefault(text).getOrDefault(gate, DEFAULTS.get(gate));
+    }
+
+    private static boolean parseEnabled(String gate, String value) {
+        try {
+            return GoFormat.parseBool(value);
+        } catch (InvalidValueException e) {
+            throw new InvalidValueException(
+                    "invalid value of " + gate + "=" + value + ", err: " + e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,261 @@
+package io.quorate.etcd.logging;
+
+import static ch.qos.logback.classic.Level.ERROR;
+import static ch.qos.logback.classic.Level.OFF;
+import static ch.qos.logback.classic.Level.WARN;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.util.LogbackMDCAdapter;
+import ch.qos.logback.core.OutputStreamAppender;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.RotatingFile;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.etcd.format.FileErrors;
+
+import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
+
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The log of the process, in the shape of etcd's (PK-14): one line for each event, JSON by default,
+ * with level, time, caller, message and fields. Tools and tests wait for its messages.
+ *
+ * <p>Of equal messages within a second the first hundred are written and then every hundredth
+ * (PK-16). A line is one write, so lines of several processes on one pipe do not mix. Any thread.
+ */
+public final class Log {
+    /** The parent of all our loggers. Other loggers report only warnings, except at level debug. */
+    static final String SERVER_LOGGER = "io.quorate";
+
+    /** Logback has no level above error, so fatal events have a logger that is never disabled. */
+    static final String FATAL_LOGGER = SERVER_LOGGER + ".fatal";
+
+    private final LoggerContext context;
+    private final OutputStream standardError;
+    private volatile Level threshold;
+
+    /**
+     * Everything from info on goes there as JSON, until {@link #configure}.
+     *
+     * @param standardError what the outputs {@code default} and {@code stderr} stand for
+     */
+    public Log(LoggerContext context, OutputStream standardError) {
+        this.context = context;
+        this.standardError = standardError;
+        apply(new Settings(Level.INFO, Format.JSON), List.of(standardError));
+    }
+
+    /** Creates a Logback context that is independent of SLF4J's global one. */
+    static LoggerContext newContext() {
+        LoggerContext context = new LoggerContext();
+        context.setMDCAdapter(new LogbackMDCAdapter());
+        return context;
+    }
+
+    /** The one log that {@link System.Logger} and everything else of this process write to. */
+    public static Log process() {
+        return Global.LOG;
+    }
+
+    /**
+     * Takes effect for every line from now on.
+     *
+     * @param names {@code default}, {@code stderr}, {@code stdout}, or paths of files to append to
+     *     (PK-17)
+     * @param rotation how files are put aside when they are full; empty to let them grow
+     * @throws ConfigException for outputs that cannot be opened or that exclude each other
+     */
+    public void configure(
+            Settings settings, List<String> names, Optional<RotatingFile.RotationConfig> rotation) {
+        apply(settings, open(names.isEmpty() ? List.of("default") : names, rotation));
+    }
+
+    private void apply(Settings settings, List<OutputStream> outputs) {
+        threshold = settings.level;
+        var level = ch.qos.logback.classic.Level.toLevel(threshold.name(), OFF);
+        Logger root = logger(Logger.ROOT_LOGGER_NAME);
+        root.setLevel(threshold == Level.INFO ? WARN : level);
+        logger(SERVER_LOGGER).setLevel(level);
+        logger(FATAL_LOGGER).setLevel(ERROR);
+        root.detachAndStopAllAppenders();
+        for (OutputStream output : outputs) {
+            var appender = new OutputStreamAppender<ILoggingEvent>();
+            appender.setContext(context);
+            appender.addFilter(new LogSampler());
+            appender.setEncoder(new ZapEncoder(settings.format));
+            appender.setOutputStream(new BestEffortOutput(output));
+            appender.start();
+            root.addAppender(appender);
+        }
+    }
+
+    Logger logger(String name) {
+        return context.getLogger(name);
+    }
+
+    public void info(String message, Object... fields) {
+        log(logger(SERVER_LOGGER).atInfo(), message, fields);
+    }
+
+    public void warn(String message, Object... fields) {
+        log(logger(SERVER_LOGGER).atWarn(), message, fields);
+    }
+
+    public void error(String message, Object... fields) {
+        log(logger(SERVER_LOGGER).atError(), message, fields);
+    }
+
+    /** The last words of a process that ends because of this. */
+    public void fatal(String message, Object... fields) {
+        log(logger(FATAL_LOGGER).atError(), message, fields);
+    }
+
+    public boolean enabled(Level level) {
+        return level.compareTo(threshold) >= 0;
+    }
+
+    private static void log(LoggingEventBuilder event, String message, Object... fields) {
+        LogFields.of(fields).forEach(event::addKeyValue);
+        event.log(message);
+    }
+
+    private List<OutputStream> open(
+            List<String> names, Optional<RotatingFile.RotationConfig> rotation) {
+        if (names.size() > 1 && names.contains("default")) {
+            throw new ConfigException("multi logoutput for \"default\" is not supported yet");
+        }
+        if (names.contains("/dev/null")) return List.of();
+        Set<String> targets = new LinkedHashSet<>();
+        for (String name : names) targets.add(name.equals("default") ? "stderr" : name);
+        List<OutputStream> outputs = new ArrayList<>();
+        for (String target : targets) outputs.add(open(target, rotation));
+        return List.copyOf(outputs);
+    }
+
+    private OutputStream open(String target, Optional<RotatingFile.RotationConfig> rotation) {
+        switch (target) {
+            case "stderr":
+                return standardError;
+            case "stdout":
+                return new FileOutputStream(FileDescriptor.out);
+            case "systemd/journal":
+                throw new ConfigException(
+                        "--log-outputs=systemd/journal is not supported by this release yet; under"
+                                + " systemd use default, which systemd passes to the journal");
+            default:
+                try {
+                    if (rotation.isEmpty()) return new FileOutputStream(target, true);
+                    return new RotatingFile(
+                            Path.of(target),
+                            rotation.get(),
+                            InstantSource.system(),
+                            task -> Thread.ofPlatform().name("tidy-logs").start(task));
+                } catch (IOException e) {
+                    throw new ConfigException(
+                            "open sink \""
+                                    + target
+                                    + "\": "
+                                    + FileErrors.describe("open", Path.of(target), e),
+                            e);
+                }
+        }
+    }
+
+    /** What is logged and how it looks. */
+    public record Settings(Level level, Format format) {}
+
+    /** etcd's levels, ascending. */
+    public enum Level {
+        DEBUG,
+        INFO,
+        WARN,
+        ERROR,
+        DPANIC,
+        PANIC,
+        FATAL;
+
+        String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+
+        /**
+         * @throws ConfigException for a name that is none
+         */
+        public static Level parse(String text) {
+            if (text.isEmpty()) return INFO;
+            for (Level level : values()) {
+                if (text.equals(level.text()) || text.equals(level.name())) return level;
+            }
+            throw new ConfigException("unrecognized level: \"" + text + "\"");
+        }
+    }
+
+    /** How lines look. */
+    public enum Format {
+        JSON,
+        CONSOLE;
+
+        public static Format parse(String text) {
+            return switch (text) {
+                case "json" -> JSON;
+                case "console" -> CONSOLE;
+                default ->
+                        throw new ConfigException(
+                                "unknown log format: " + text + ", supported values json, console");
+            };
+        }
+    }
+
+    /** Holds the log of SLF4J's global context, which is initialized on first use. */
+    private static final class Global {
+        // If another SLF4J provider is on the module path, only SLF4J's own events go there.
+        static final Log LOG =
+                new Log(
+                        LoggerFactory.getILoggerFactory() instanceof LoggerContext global
+                                ? global
+                                : newContext(),
+                        new FileOutputStream(FileDescriptor.err));
+    }
+
+    /**
+     * Drops lines that cannot be written, because a Logback appender stops permanently after an I/O
+     * error such as a full disk. Never closes the target, which may be standard error.
+     */
+    private static final class BestEffortOutput extends OutputStream {
+        private final OutputStream target;
+
+        BestEffortOutput(OutputStream target) {
+            this.target = target;
+        }
+
+        @Override
+        public void write(int b) {
+            write(new byte[] {(byte) b}, 0, 1);
+        }
+
+        @Override
+        public void write(byte[] line, int offset, int length) {
+            try {
+                target.write(line, offset, length);
+                target.flush();
+            } catch (IOException e) {
+                // There is nowhere to report this, and it must not stop the member.
+            }
+        }
+    }
+}

@@ -1,0 +1,30 @@
+/** {@code bin/etcd}: flags, environment and YAML become a configuration. */
+module io.quorate.etcd {
+    requires ch.qos.logback.classic;
+    requires ch.qos.logback.core;
+    requires io.quorate.api.client;
+    requires io.quorate.api.common;
+    requires io.quorate.cli;
+    requires io.quorate.engine.server;
+    requires io.quorate.plugins;
+    requires io.quorate.proxy;
+    requires java.logging;
+    requires jul.to.slf4j;
+    requires org.slf4j;
+    requires org.snakeyaml.engine;
+
+    // The log manager instantiates our configuration class by name.
+    exports io.quorate.etcd to
+            java.logging;
+    exports io.quorate.etcd.aot to
+            java.logging;
+    exports io.quorate.etcd.flags to
+            java.logging;
+    exports io.quorate.etcd.logging to
+            java.logging;
+
+    provides ch.qos.logback.classic.spi.Configurator with
+            io.quorate.etcd.LogbackConfigurator;
+    provides System.LoggerFinder with
+            io.quorate.etcd.logging.JsonLoggerFinder;
+}

@@ -1,0 +1,107 @@
+package io.quorate.etcd;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.system.DistributionConfig;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.etcd.flags.CommandLine;
+import io.quorate.etcd.logging.CapturedLog;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** What a distribution has decided, and what its user decides over that. */
+class DistributionDefaultsTest {
+    private final ByteArrayOutputStream output = new ByteArrayOutputStream();
+    private final CapturedLog log = new CapturedLog();
+    private final Map<String, String> environment = new HashMap<>();
+    @TempDir Path home;
+
+    @Test
+    void flagVariableAndFileOverrideDefault() throws Exception {
+        writeDistribution("--name=vendor");
+        assertEquals("vendor", configure().name());
+        assertEquals("flag", configure("--name=flag").name());
+        environment.put("ETCD_NAME", "variable");
+        assertEquals("variable", configure().name());
+        Path file = Files.writeString(home.resolve("etcd.yml"), "snapshot-count: 5");
+        assertEquals("vendor", configure("--config-file=" + file).name());
+        Files.writeString(file, "name: file");
+        assertEquals("file", configure("--config-file=" + file).name());
+    }
+
+    @Test
+    void settingsAreOverriddenIndividuallyAndDroppedWithTheirPlugin() throws Exception {
+        writeDistribution(
+                "--storage-setting=rocks.a=1",
+                "--storage-setting=rocks.b=2",
+                "--storage-state=rocks");
+        assertEquals(
+                Map.of("rocks", Map.of("a", "1", "b", "3")),
+                configure("--storage-setting=rocks.b=3").storage().settings());
+        assertEquals(Map.of(), configure("--storage-state=file").storage().settings());
+    }
+
+    @Test
+    void userDiscoveryMethodOverridesDefault() throws Exception {
+        writeDistribution("--discovery-endpoints=http://a:1", "--discovery-token=t");
+        assertEquals("token", configure().bootstrap().discovery());
+        assertEquals(
+                "token", configure("--discovery-endpoints=http://b:1").bootstrap().discovery());
+        assertEquals(
+                "static",
+                configure("--initial-cluster=default=http://b:1").bootstrap().discovery());
+        assertEquals("own", configure("--discovery-plugin=own").bootstrap().discovery());
+    }
+
+    @Test
+    void versionShowsProductAndHelpShowsDefaults() throws IOException {
+        writeDistribution("Product: Acme 2.0", "--storage-state=rocks");
+        assertEquals(0, launcher().run(List.of("--version")));
+        assertEquals(VersionText.etcdLines() + "Product: Acme 2.0\n", output.toString());
+        assertEquals(0, launcher().run(List.of("--help")));
+        assertTrue(output.toString().contains("  --storage-state 'rocks'\n"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--storage-stat=rocks, not defined: -storage-stat",
+        "--snapshot-count=many, invalid value",
+        "--config-file=a, can have no default",
+        "storage-state: rocks, write --flag=value"
+    })
+    void invalidDefaultFailsTheCommand(String line, String expectedMessage) throws IOException {
+        writeDistribution(line);
+        assertEquals(1, launcher().run(List.of("--version")));
+        assertTrue(output.toString().contains(expectedMessage), output::toString);
+    }
+
+    private void writeDistribution(String... lines) throws IOException {
+        Files.createDirectory(home.resolve("lib"));
+        Files.write(home.resolve(DistributionConfig.FILE), List.of(lines));
+    }
+
+    private ServerConfig configure(String... arguments) throws Exception {
+        return launcher()
+                .configure(List.of(arguments), CommandLine.parse(List.of(arguments)))
+                .orElseThrow(() -> new AssertionError(log));
+    }
+
+    private Launcher launcher() {
+        PrintStream stream = new PrintStream(output, true);
+        return new Launcher(environment, Optional.of(home), log.log(), stream, stream);
+    }
+}

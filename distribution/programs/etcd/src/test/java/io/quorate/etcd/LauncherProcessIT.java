@@ -1,0 +1,60 @@
+package io.quorate.etcd;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** The real process: its own JVM, on the module path of this test. */
+@Timeout(180)
+class LauncherProcessIT {
+    @TempDir Path directory;
+
+    @Test
+    @Tag("EX-01")
+    void usageErrorsExitWithEtcdStatusCodes() throws Exception {
+        Process unknownFlag = start("--foo");
+        assertEquals("flag provided but not defined: -foo", unknownFlag.errorReader().readLine());
+        assertEquals(2, exitCode(unknownFlag));
+        Process strayArgument = start("foo");
+        assertTrue(awaitLogLine(strayArgument, "failed to verify flags"));
+        assertEquals(1, exitCode(strayArgument));
+    }
+
+    private Process start(String... arguments) throws IOException {
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m"));
+        command.addAll(List.of("-p", System.getProperty("jdk.module.path")));
+        command.addAll(List.of("-m", "io.quorate.etcd/io.quorate.etcd.Main"));
+        command.addAll(List.of(arguments));
+        ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
+        builder.redirectOutput(ProcessBuilder.Redirect.DISCARD);
+        builder.environment().keySet().removeIf(name -> name.startsWith("ETCD_"));
+        return builder.start();
+    }
+
+    /** Reads on to the next line with this text; false when the process ends without one. */
+    private static boolean awaitLogLine(Process process, String text) throws IOException {
+        BufferedReader lines = process.errorReader();
+        for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+            if (line.contains(text)) return true;
+        }
+        return false;
+    }
+
+    private static int exitCode(Process process) throws InterruptedException {
+        if (!process.waitFor(60, TimeUnit.SECONDS)) process.destroyForcibly();
+        return process.waitFor();
+    }
+}

@@ -1,0 +1,491 @@
+package io.quorate.etcd;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.cli.flag.UsageException;
+import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
+import io.quorate.engine.node.config.MaintenanceConfig.CompactionThrottle;
+import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
+import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.etcd.flags.CommandLine;
+import io.quorate.etcd.flags.ServerFlag;
+import io.quorate.etcd.flags.ServerFlags;
+import io.quorate.etcd.logging.CapturedLog;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** What a command line leads to, up to the point where a server would start. */
+class LauncherTest {
+    private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream err = new ByteArrayOutputStream();
+    private final CapturedLog log = new CapturedLog();
+
+    @Test
+    @Tag("PK-04")
+    @Tag("FL-31")
+    void versionPrintsFourParsableLines() {
+        assertEquals(0, run("--version"));
+        List<String> lines = text(out).lines().toList();
+        assertEquals(4, lines.size());
+        assertEquals("etcd Version: " + ServerVersion.ETCD, lines.get(0));
+        assertTrue(lines.get(1).startsWith("Git SHA: "));
+        assertTrue(lines.get(2).startsWith("Go Version: "));
+        assertTrue(lines.get(3).matches("Go OS/Arch: \\w+/\\w+"));
+    }
+
+    @Test
+    @Tag("FL-31")
+    void helpPrintsUsageToStderrAndFlagsToStdout() {
+        assertEquals(0, run("--help"));
+        assertTrue(text(err).startsWith("Usage:"));
+        for (ServerFlag flag : ServerFlags.ALL) {
+            assertTrue(text(out).contains("\n  --" + flag.name() + " '"), flag.name());
+        }
+    }
+
+    @Test
+    @Tag("EX-01")
+    void unknownFlagPrintsUsageAndExitsWithStatus2() {
+        assertEquals(2, run("--foo"));
+        assertTrue(text(err).startsWith("flag provided but not defined: -foo\nUsage:"));
+        assertEquals(1, run("gateway"));
+        assertEquals(1, run("grpc-proxy start --bogus"));
+    }
+
+    @ParameterizedTest
+    @Tag("EX-01")
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "foo | \\\"foo\\\" is not a valid flag",
+                "--listen-client-urls http://127.0.0.1:1 | --advertise-client-urls is required when"
+                        + " --listen-client-urls is set explicitly",
+                "--listen-client-urls http://foo.example:1 --advertise-client-urls"
+                        + " http://127.0.0.1:1 | expected IP in URL for binding (http://foo.example:1)",
+                "--advertise-client-urls http://:1 | --advertise-client-urls \\\"http://:1\\\" must"
+                        + " be in the format \\\"host:port\\\", \\\"unix:/path/to/socket\\\" or"
+                        + " \\\"unixs:/path/to/socket\\\" (unexpected empty host (http://:1))",
+                "--initial-advertise-peer-urls http://:1 | --initial-advertise-peer-urls"
+                        + " \\\"http://:1\\\" must be \\\"host:port\\\" (unexpected empty host"
+                        + " (http://:1))",
+                "--heartbeat-interval 0 | --heartbeat-interval must be >0 (set to 0ms)",
+                "--election-timeout 0 | --election-timeout must be >0 (set to 0ms)",
+                "--heartbeat-interval 300 | --election-timeout[1000ms] should be at least as 5"
+                        + " times as --heartbeat-interval[300ms]",
+                "--election-timeout 60000 | --election-timeout[60000ms] is too long, and should be"
+                        + " set less than 50000ms",
+                "--discovery-fallback proxy | v2 proxy is deprecated, and --discovery-fallback"
+                        + " can't be configured as \\\"proxy\\\"",
+                "--logger capnslog | --logger=capnslog is removed in v3.5",
+                "--logger zzz | unknown logger option \\\"zzz\\\"",
+                "--log-format zzz | unknown log format: zzz, supported values json, console",
+                "--auto-compaction-mode zzz | unknown auto-compaction-mode \\\"zzz\\\"",
+                "--auto-compaction-retention 5x | error parsing CompactionRetention: time: invalid"
+                        + " duration \\\"5x\\\"",
+                "--auto-compaction-retention -5m | --auto-compaction-retention must be >=0 (set to"
+                        + " -5m)",
+                "--discovery-token x | both --discovery-token and --discovery-endpoints must be"
+                        + " set",
+                "--discovery-srv x --initial-cluster a=http://b:1 | multiple discovery or bootstrap"
+                        + " flags are set. Choose one of \\\"initial-cluster\\\","
+                        + " \\\"discovery-endpoints\\\" or \\\"discovery-srv\\\"",
+                "--discovery http://x --discovery-srv x | multiple discovery or bootstrap flags are"
+                        + " set. Choose one of \\\"initial-cluster\\\", \\\"discovery\\\","
+                        + " \\\"discovery-endpoints\\\" or \\\"discovery-srv\\\"",
+                "--tls-min-version TLS1.3 --tls-max-version TLS1.2 | min version (TLS1.3) is"
+                        + " greater than max version (TLS1.2)",
+                "--tls-min-version TLS1.3 --cipher-suites TLS_AES_128_GCM_SHA256 | cipher suites"
+                        + " cannot be configured when only TLS1.3 is enabled",
+                "--transport-setting http2.idle-timeout=9s | --transport-setting is about the"
+                        + " transport \\\"http2\\\", but --transport is \\\"tcp\\\"",
+                "--discovery-setting acme.region=eu | --discovery-setting is about the discovery"
+                        + " \\\"acme\\\", but --discovery-plugin is \\\"static\\\"",
+                "--discovery-plugin acme --initial-cluster a=http://b:1 | --initial-cluster and"
+                        + " --discovery-plugin=acme are two ways to find the members of a new cluster;"
+                        + " choose one",
+                "--tls-min-version TLS1.0 | unexpected TLS version \\\"TLS1.0\\\" (must be one of:"
+                        + " TLS1.2, TLS1.3)",
+                "--config-file /nonexistent | open /nonexistent: no such file or directory",
+                "--auth-token jwt | auth: invalid auth options",
+                "--auth-token jwt,sign-method=HS256 | auth: missing key data",
+                "--auth-token jwt,sign-method=HS256,ttl=x | auth: invalid auth options",
+                "--auth-token jwt,sign-method=HS256,priv-key=/nonexistent | auth: invalid auth"
+                        + " options: cannot read /nonexistent",
+                "--feature-gates PriorityRequest=true | feature gate PriorityRequest is not"
+                        + " supported by this release yet; remove it or keep its default (false)",
+                "--audit-log-calls some | --audit-log-calls is \\\"some\\\"; it must be writes or"
+                        + " all",
+                "--audit-setting acme.a=b | --audit-setting is about the audit plugin \\\"acme\\\","
+                        + " but --audit-plugin is \\\"\\\"",
+                "--limits all | --limits: invalid limit \\\"all\\\": a limit is written like"
+                        + " user:alice calls=100 bytes=4MiB open=10, or with role:NAME, prefix:KEYS or"
+                        + " all in front",
+                "--feature-gates LeaseCheckpointPersist=true | enabling feature gate"
+                        + " LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint",
+            })
+    @Tag("D3-02")
+    @Tag("SD-03")
+    void invalidConfigurationLogsReasonAndExitsWithStatus1(String line, String message) {
+        assertEquals(1, run(line));
+        assertTrue(
+                log.containsLine(
+                        "\"level\":\"warn\"",
+                        "\"msg\":\"failed to verify flags\"",
+                        "\"error\":\"" + message + "\"}"),
+                log.text());
+        assertTrue(log.containsLine("\"msg\":\"Running: \"", "\"args\":[\"etcd\","));
+    }
+
+    @Test
+    @Tag("EN-02")
+    void shadowedVariableIsFatal() {
+        assertEquals(1, run(Map.of("ETCD_NAME", "a"), "--name a"));
+        assertTrue(
+                log.containsLine("\"level\":\"fatal\"", "\"environment-variable\":\"ETCD_NAME\""));
+    }
+
+    @Test
+    @Tag("EN-04")
+    @Tag("EN-05")
+    void configFileFlagOverridesVariable() {
+        Map<String, String> environment = Map.of("ETCD_CONFIG_FILE", "/nonexistent1");
+        assertEquals(1, run(environment, "--name=a"));
+        assertTrue(log.containsLine("open /nonexistent1: no such file"));
+        assertEquals(1, run(environment, "--config-file=/nonexistent2"));
+        assertTrue(log.containsLine("open /nonexistent2: no such file"));
+    }
+
+    @Test
+    @Tag("FL-63")
+    @Tag("FL-67")
+    @Tag("FL-68")
+    @Tag("FL-60")
+    @Tag("FL-95")
+    void tlsFlagsConfigureClientAndPeerSeparately() {
+        ServerConfig.Security security =
+                configure(
+                                "--cert-file c --key-file k --client-cert-allowed-hostname a,b"
+                                        + " --peer-cert-file pc --peer-key-file pk"
+                                        + " --peer-trusted-ca-file pt --peer-cert-allowed-cn x,y"
+                                        + " --peer-skip-client-san-verification"
+                                        + " --peer-auto-tls --self-signed-cert-validity 4")
+                        .orElseThrow()
+                        .security();
+        assertEquals(
+                "cert = c, key = k, client-cert=, client-key=, trusted-ca = ,"
+                        + " client-cert-auth = false, crl-file = ",
+                security.client().toString());
+        assertEquals(List.of("a", "b"), security.client().allowedHosts());
+        assertEquals(
+                "cert = pc, key = pk, client-cert=, client-key=, trusted-ca = pt,"
+                        + " client-cert-auth = false, crl-file = ",
+                security.peer().toString());
+        assertEquals(List.of("x", "y"), security.peer().allowedCommonNames());
+        assertTrue(security.peer().skipClientSanVerification());
+        assertTrue(security.peerAuto());
+        assertFalse(security.clientAuto());
+        assertEquals(4, security.selfSignedYears());
+    }
+
+    @Test
+    @Tag("FL-33")
+    void nameWithoutInitialClusterFormsSingleMemberCluster() {
+        ServerConfig config = configure("--name a").orElseThrow();
+        assertEquals("a=http://localhost:2380", config.bootstrap().initialCluster());
+        assertEquals(Path.of("a.etcd"), config.dataDir());
+        assertTrue(
+                log.containsLine("'data-dir' was empty; using default", "\"data-dir\":\"a.etcd\""));
+    }
+
+    @Test
+    void discoveryPluginIsSelectedByNameWithSettings() {
+        var defaults = configure("--name a").orElseThrow().bootstrap();
+        assertEquals("static", defaults.discovery());
+        var selected =
+                configure(
+                                "--discovery-plugin=acme --discovery-setting acme.region=eu"
+                                        + " --discovery-setting=acme.key=open=sesame"
+                                        + " --initial-cluster-token t")
+                        .orElseThrow()
+                        .bootstrap();
+        assertEquals("acme", selected.discovery());
+        assertEquals(Map.of("region", "eu", "key", "open=sesame"), selected.settings());
+        assertEquals("t", selected.token());
+        assertFalse(selected.toString().contains("sesame"), selected::toString);
+        assertFalse(log.containsLine("sesame"), log.text());
+        assertTrue(log.containsLine("\"--discovery-setting\",\"acme.region=***\""), log.text());
+    }
+
+    @Test
+    @Tag("FL-49")
+    @Tag("FL-50")
+    void discoverySrvSelectsDnsPlugin() {
+        ServerConfig config =
+                configure(
+                                "--discovery-srv example.com --discovery-srv-name=blue"
+                                        + " --discovery-setting dns.patience=5s")
+                        .orElseThrow();
+        assertEquals("dns", config.bootstrap().discovery());
+        assertEquals(
+                Map.of("srv", "example.com", "srv-name", "blue", "patience", "5s"),
+                config.bootstrap().settings());
+        assertEquals("example.com", config.security().peer().serverName().orElseThrow());
+    }
+
+    @Test
+    @Tag("FL-39")
+    @Tag("FL-43")
+    @Tag("FL-46")
+    void discoveryTokenSelectsTokenPlugin() {
+        var bootstrap =
+                configure(
+                                "--discovery-token t --discovery-endpoints http://a:1,http://b:1"
+                                        + " --discovery-dial-timeout=1m30s --discovery-user=a:sesame"
+                                        + " --discovery-password sesame"
+                                        + " --discovery-insecure-transport=f")
+                        .orElseThrow()
+                        .bootstrap();
+        assertEquals("token", bootstrap.discovery());
+        assertEquals(
+                Map.of(
+                        "token",
+                        "t",
+                        "endpoints",
+                        "http://a:1,http://b:1",
+                        "dial-timeout",
+                        "90000000000ns",
+                        "user",
+                        "a:sesame",
+                        "password",
+                        "sesame",
+                        "insecure-transport",
+                        "false"),
+                bootstrap.settings());
+        assertTrue(log.containsLine("\"--discovery-user=a:***\",\"--discovery-password\",\"***\""));
+        assertFalse(log.containsLine("sesame"), log.text());
+    }
+
+    @Test
+    @Tag("FX-03")
+    @Tag("DS-07")
+    void discoveryUrlSelectsUrlPlugin() {
+        var bootstrap =
+                configure("--discovery https://d/1 --discovery-proxy=p:3128")
+                        .orElseThrow()
+                        .bootstrap();
+        assertEquals("url", bootstrap.discovery());
+        assertEquals(Map.of("url", "https://d/1", "proxy", "p:3128"), bootstrap.settings());
+    }
+
+    @Test
+    @Tag("FL-09")
+    @Tag("SD-07")
+    void urlsAreSortedAndDeduplicated() {
+        ServerConfig config =
+                configure(
+                                "--listen-client-urls"
+                                        + " http://127.0.0.1:2,http://127.0.0.1:1,http://127.0.0.1:2"
+                                        + " --advertise-client-urls http://a:1")
+                        .orElseThrow();
+        assertEquals(
+                List.of("http://127.0.0.1:1", "http://127.0.0.1:2"),
+                MemberUrl.toStrings(config.addresses().listenClient()));
+    }
+
+    @Test
+    @Tag("FL-14")
+    @Tag("FL-92")
+    @Tag("FL-93")
+    @Tag("FL-94")
+    @Tag("FL-97")
+    void maintenanceFlagsAreApplied() {
+        assertEquals(MaintenanceConfig.DEFAULT, configure("--name a").orElseThrow().maintenance());
+        MaintenanceConfig maintenance =
+                configure(
+                                "--quota-backend-bytes=-1 --corrupt-check-time=1h"
+                                        + " --compact-hash-check-time=2m --compaction-batch-limit=7"
+                                        + " --compaction-sleep-interval=2ms --warning-apply-duration=1s"
+                                        + " --feature-gates=CompactHashCheck=true,InitialCorruptCheck=true")
+                        .orElseThrow()
+                        .maintenance();
+        assertEquals(
+                new MaintenanceConfig(
+                        -1,
+                        new AutoCompaction.Off(),
+                        new CorruptCheck(true, Duration.ofHours(1), Duration.ofMinutes(2)),
+                        new CompactionThrottle(7, Duration.ofMillis(2)),
+                        Duration.ofSeconds(1)),
+                maintenance);
+    }
+
+    @ParameterizedTest
+    @Tag("FL-53")
+    @Tag("FL-54")
+    @Tag("SE-60")
+    @Tag("SE-61")
+    @Tag("SE-62")
+    @CsvSource({
+        "--auto-compaction-retention=0, Off[]",
+        "--auto-compaction-retention=0s, Off[]",
+        "--auto-compaction-retention=2, Periodic[period=PT2H]",
+        "--auto-compaction-retention=30m, Periodic[period=PT30M]",
+        "--auto-compaction-mode=revision, Off[]",
+        "--auto-compaction-mode=revision --auto-compaction-retention=1000,"
+                + " Revisions[retained=1000]",
+        "--auto-compaction-mode=revision --auto-compaction-retention=1s,"
+                + " Revisions[retained=1000000000]",
+    })
+    void retentionIsParsedAsHoursDurationOrRevisions(String line, String compaction) {
+        assertEquals(
+                compaction,
+                configure(line).orElseThrow().maintenance().autoCompaction().toString());
+    }
+
+    @Test
+    void defaultValuesAreAcceptedInAnySpelling() {
+        assertTrue(
+                configure(
+                                "--auth-token simple --corrupt-check-time=0 --quota-backend-bytes"
+                                        + " 0x0 --watch-progress-notify-interval=600s --cors=*"
+                                        + " --feature-gates FastLeaseKeepAlive=true")
+                        .isPresent());
+    }
+
+    @Test
+    void ignoredFlagsLogTheReason() {
+        assertTrue(configure("--v2-deprecation gone --force").isPresent());
+        assertTrue(
+                log.containsLine(
+                        "flag has no effect in this release",
+                        "\"flag-name\":\"v2-deprecation\"",
+                        "etcd 3.7 ignores it too"));
+        assertTrue(
+                log.containsLine(
+                        "flag is no longer supported - ignoring", "\"flag-name\":\"force\""));
+    }
+
+    /** It stands in etcd's sample file and in its countless copies. */
+    @Test
+    void enablePprofIsAcceptedAndSuggestsFlightRecorder() {
+        assertTrue(configure("--enable-pprof").isPresent());
+        assertTrue(
+                log.containsLine(
+                        "flag has no effect in this release",
+                        "\"flag-name\":\"enable-pprof\"",
+                        "jcmd PID JFR.start"));
+    }
+
+    @Test
+    void pluginsCommandListsAllKindsWithVersionAndLocation() {
+        assertEquals(0, run("plugins"));
+        List<String> lines = text(out).lines().toList();
+        List<String> prefixes =
+                List.of(
+                        "file        storage (log, state)    ",
+                        "memory      storage (log, state)    ",
+                        "xodus       storage (log, state)    ",
+                        "http2       transport               ",
+                        "rafthttp    transport               ",
+                        "tcp         transport               ",
+                        "dns         discovery               ",
+                        "static      discovery               ",
+                        "token       discovery               ",
+                        "url         discovery               ");
+        assertEquals(prefixes.size(), lines.size(), text(out));
+        for (int i = 0; i < lines.size(); i++) {
+            assertTrue(lines.get(i).startsWith(prefixes.get(i)), lines.get(i));
+            assertTrue(
+                    lines.get(i).matches(".*    0\\.\\d+\\.\\d+\\S*    .*    /\\S+"), lines.get(i));
+        }
+    }
+
+    @Test
+    void missingPluginsDirectoryIsRejected() {
+        assertEquals(1, run("plugins --plugins-dir=/no/such/folder"));
+        assertEquals("Error: --plugins-dir=/no/such/folder is not a directory\n", text(err));
+        assertTrue(configure("--plugins-dir=/no/such/folder").isEmpty());
+    }
+
+    @Test
+    @Tag("PK-25")
+    void kubeadmFlagsAreAccepted() {
+        String url = "https://10.0.0.1:";
+        Optional<ServerConfig> config =
+                configure(
+                        String.join(
+                                " ",
+                                "--advertise-client-urls=" + url + "2379",
+                                "--cert-file=/etc/kubernetes/pki/etcd/server.crt",
+                                "--client-cert-auth=true",
+                                "--data-dir=/var/lib/etcd",
+                                "--feature-gates=InitialCorruptCheck=true",
+                                "--initial-advertise-peer-urls=" + url + "2380",
+                                "--initial-cluster=cp=" + url + "2380",
+                                "--key-file=/etc/kubernetes/pki/etcd/server.key",
+                                "--listen-client-urls=https://127.0.0.1:2379," + url + "2379",
+                                "--listen-metrics-urls=http://127.0.0.1:2381",
+                                "--listen-peer-urls=" + url + "2380",
+                                "--name=cp",
+                                "--peer-cert-file=/etc/kubernetes/pki/etcd/peer.crt",
+                                "--peer-client-cert-auth=true",
+                                "--peer-key-file=/etc/kubernetes/pki/etcd/peer.key",
+                                "--peer-trusted-ca-file=/etc/kubernetes/pki/etcd/ca.crt",
+                                "--snapshot-count=10000",
+                                "--trusted-ca-file=/etc/kubernetes/pki/etcd/ca.crt",
+                                "--watch-progress-notify-interval=5s"));
+        assertEquals(
+                Duration.ofSeconds(5),
+                config.orElseThrow().limits().watchProgressInterval(),
+                log::toString);
+        assertEquals(2, run("--experimental-initial-corrupt-check=true"));
+        assertTrue(text(err).contains("use --feature-gates=InitialCorruptCheck=true"), text(err));
+    }
+
+    private int run(String line) {
+        return run(Map.of(), line);
+    }
+
+    private int run(Map<String, String> environment, String line) {
+        return launcher(environment).run(Arrays.asList(line.split(" ")));
+    }
+
+    private Optional<ServerConfig> configure(String line) {
+        List<String> arguments = Arrays.asList(line.split(" "));
+        try {
+            return launcher(Map.of()).configure(arguments, CommandLine.parse(arguments));
+        } catch (UsageException e) {
+            throw new AssertionError(line, e);
+        }
+    }
+
+    private Launcher launcher(Map<String, String> environment) {
+        return new Launcher(
+                environment,
+                Optional.empty(),
+                log.log(),
+                new PrintStream(out, true, StandardCharsets.UTF_8),
+                new PrintStream(err, true, StandardCharsets.UTF_8));
+    }
+
+    private static String text(ByteArrayOutputStream bytes) {
+        return bytes.toString(StandardCharsets.UTF_8);
+    }
+}

@@ -1,0 +1,97 @@
+package io.quorate.etcd.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.cli.flag.UsageException;
+import io.quorate.etcd.config.EnvironmentVariables.ShadowedVariableException;
+import io.quorate.etcd.flags.CommandLine;
+import io.quorate.etcd.flags.ParsedFlags;
+import io.quorate.etcd.flags.ServerFlags;
+import io.quorate.etcd.logging.CapturedLog;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.Map;
+
+class EnvironmentVariablesTest {
+    private final CapturedLog log = new CapturedLog();
+
+    @Test
+    @Tag("EN-01")
+    void variablesSetFlags() throws UsageException {
+        assertEquals(
+                "ETCD_INITIAL_CLUSTER_STATE",
+                ServerFlags.get("initial-cluster-state").environmentVariable());
+        ParsedFlags values = apply(Map.of("ETCD_NAME", "a", "ETCD_HEARTBEAT_INTERVAL", "50"));
+        assertEquals("a", values.string("name"));
+        assertEquals(50, values.integer("heartbeat-interval"));
+        assertTrue(
+                log.containsLine(
+                        "\"level\":\"info\"",
+                        "\"msg\":\"recognized and used environment variable\"",
+                        "\"variable-name\":\"ETCD_NAME\",\"variable-value\":\"a\""));
+    }
+
+    @Test
+    @Tag("EN-02")
+    void settingBothFlagAndVariableFails() {
+        ShadowedVariableException shadowed =
+                assertThrows(
+                        ShadowedVariableException.class,
+                        () -> apply(Map.of("ETCD_NAME", "a"), "--name", "a"));
+        assertEquals("ETCD_NAME", shadowed.variable);
+        assertTrue(
+                shadowed.getMessage()
+                        .startsWith(
+                                "conflicting environment variable is shadowed by corresponding"
+                                        + " command-line flag (either unset environment variable or"
+                                        + " disable flag)"));
+    }
+
+    @Test
+    @Tag("EN-03")
+    void unknownVariableLogsWarning() throws UsageException {
+        apply(Map.of("ETCD_FOO", "1", "OTHER", "2"));
+        assertTrue(
+                log.containsLine(
+                        "\"level\":\"warn\"",
+                        "\"msg\":\"unrecognized environment variable\"",
+                        "\"environment-variable\":\"ETCD_FOO=***\""));
+        assertFalse(log.containsLine("OTHER"));
+    }
+
+    @Test
+    @Tag("EN-04")
+    void etcdVersionVariableDoesNotSetVersionFlag() throws UsageException {
+        ParsedFlags values = apply(Map.of("ETCD_VERSION", "3.7.1"));
+        assertFalse(values.isSet("version"));
+        assertTrue(log.containsLine("cannot set special environment variable", "ETCD_VERSION"));
+        assertFalse(log.containsLine("unrecognized"));
+    }
+
+    @Test
+    void emptyVariableIsIgnored() throws UsageException {
+        assertFalse(apply(Map.of("ETCD_NAME", "")).isSet("name"));
+    }
+
+    @Test
+    void invalidValueErrorNamesVariable() {
+        ConfigException rejected =
+                assertThrows(ConfigException.class, () -> apply(Map.of("ETCD_PRE_VOTE", "maybe")));
+        assertEquals(
+                "invalid value \"maybe\" for ETCD_PRE_VOTE: parse error", rejected.getMessage());
+    }
+
+    private ParsedFlags apply(Map<String, String> environment, String... arguments)
+            throws UsageException {
+        ParsedFlags values = CommandLine.parse(List.of(arguments)).values();
+        EnvironmentVariables.apply(environment, values, log.log());
+        return values;
+    }
+}

@@ -1,0 +1,77 @@
+package io.quorate.etcd.config;
+
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.cli.flag.UsageException;
+import io.quorate.etcd.flags.CommandLine;
+import io.quorate.etcd.flags.ServerFlag;
+import io.quorate.etcd.flags.ServerFlags;
+import io.quorate.etcd.logging.CapturedLog;
+import io.quorate.fuzz.FuzzInputs;
+import io.quorate.fuzz.FuzzTarget;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Fuzz targets for the configuration file and the command line. */
+class ServerConfigFactoryFuzzTest {
+    private final Path file = FuzzInputs.scratchDirectory().resolve("etcd.yaml");
+
+    @FuzzTarget(rejects = ConfigException.class, maxLength = 1024, allocationMiB = 64)
+    void yaml(byte[] input) throws IOException {
+        ConfigFile.read(java.nio.file.Files.write(file, input), new CapturedLog().log());
+    }
+
+    static List<String> yamlSeeds() {
+        return List.of(
+                """
+                name: &n "a"
+                listen-client-urls: http://127.0.0.1:1
+                heartbeat-interval: 0x32
+                quota-backend-bytes: 8.0e9
+                pre-vote: no
+                grpc-keepalive-interval: 5_000
+                log-outputs: [stderr, *n]
+                peer-transport-security:
+                  allowed-cn:
+                    - !!str 1
+                """,
+                "{\"feature-gates\": \"LeaseCheckpoint=true\", \"wal-dir\": null}");
+    }
+
+    @Test
+    void deepNestingAndHugeExponentAreConfigurationErrors() {
+        String nested = "unknown: " + "[".repeat(101) + "]".repeat(101);
+        for (String text : List.of(nested, "heartbeat-interval: 1e99999999999")) {
+            assertThrows(ConfigException.class, () -> yaml(text.getBytes(UTF_8)));
+        }
+    }
+
+    /** Each line is an argument. */
+    @FuzzTarget(rejects = UsageException.class, maxLength = 512)
+    void flags(byte[] input) throws UsageException {
+        List<String> arguments = List.of(new String(input, UTF_8).split("\n"));
+        CommandLine.redacted(arguments, ServerFlag::redact);
+        CommandLine.parse(arguments);
+    }
+
+    /** One flag of each type, with its default. */
+    static List<String> flagsSeeds() {
+        Map<ServerFlag.Type, String> byType = new TreeMap<>();
+        for (ServerFlag flag : ServerFlags.ALL) {
+            byType.putIfAbsent(flag.type(), "--" + flag.name() + "=" + flag.defaultValue());
+        }
+        List<String> seeds = new ArrayList<>(byType.values());
+        seeds.add("-name\na\n--feature-gates=LeaseCheckpoint=true\n--cors\nhttp://a:1\n--");
+        return seeds;
+    }
+}

@@ -1,0 +1,67 @@
+package io.quorate.etcd.flags;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.etcd.flags.ServerFlag.Section;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.file.Path;
+
+/**
+ * The tables of {@code docs/reference/flags.md} are made from the table of flags. After a change of
+ * the flags, {@code -Dquorate.write.docs=true} writes them anew.
+ */
+class FlagReferenceTest {
+    private static final String BEGIN = "<!-- flags: made from the table in the code -->\n";
+    private static final String END = "<!-- end of flags -->\n";
+
+    @Test
+    void referencePageMatchesFlagTable() throws IOException {
+        Path referencePage = referencePage();
+        String text = java.nio.file.Files.readString(referencePage);
+        int begin = text.indexOf(BEGIN) + BEGIN.length();
+        int end = text.indexOf(END);
+        String expected = text.substring(0, begin) + tables() + text.substring(end);
+        if (Boolean.getBoolean("quorate.write.docs")) {
+            java.nio.file.Files.writeString(referencePage, expected);
+            return;
+        }
+        assertEquals(expected, text, "run this test with -Dquorate.write.docs=true");
+    }
+
+    private static String tables() {
+        StringBuilder text = new StringBuilder();
+        for (Section section : Section.values()) {
+            text.append("\n### ").append(section.title).append("\n\n");
+            text.append("| flag | default | value | this release | meaning |\n");
+            text.append("|---|---|---|---|---|\n");
+            for (ServerFlag flag : ServerFlags.ALL) {
+                if (flag.section() == section) appendRow(text, flag);
+            }
+        }
+        return text.append('\n').toString();
+    }
+
+    private static void appendRow(StringBuilder text, ServerFlag flag) {
+        String defaultValue =
+                flag.displayedDefault().isEmpty() ? "" : "`" + flag.displayedDefault() + "`";
+        text.append("| `--").append(flag.name()).append("` | ").append(defaultValue).append(" | ");
+        text.append(flag.type().description)
+                .append(" | ")
+                .append(flag.support().title)
+                .append(" | ");
+        text.append(flag.help());
+        if (!flag.note().isEmpty()) text.append(' ').append(flag.note());
+        text.append(" |\n");
+    }
+
+    private static Path referencePage() {
+        Path directory = Path.of("").toAbsolutePath();
+        while (!java.nio.file.Files.exists(directory.resolve("docs/reference/flags.md"))) {
+            directory = directory.getParent();
+        }
+        return directory.resolve("docs/reference/flags.md");
+    }
+}

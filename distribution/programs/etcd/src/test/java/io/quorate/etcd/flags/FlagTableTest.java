@@ -1,0 +1,189 @@
+package io.quorate.etcd.flags;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.flag.UsageException;
+import io.quorate.etcd.Launcher;
+import io.quorate.etcd.flags.ServerFlag.Section;
+import io.quorate.etcd.logging.CapturedLog;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * Each flag of etcd 3.7 has its name, type, default and variable here too, and does what {@code
+ * flags.tsv} says: it works, is taken without effect, or is refused by name.
+ */
+class FlagTableTest {
+    private final CapturedLog log = new CapturedLog();
+
+    private record FlagSpec(
+            String flag, String type, String defaultValue, String support, String sampleValue) {
+        static FlagSpec of(String line) {
+            String[] cells = line.split("\t", -1);
+            return new FlagSpec(cells[1], cells[2], cells[3], cells[4], cells[5]);
+        }
+
+        /** A value of the type that is not the default. */
+        String nonDefaultValue() {
+            if (!sampleValue.isEmpty()) return sampleValue;
+            return switch (type) {
+                case "bool" -> defaultValue.equals("true") ? "false" : "true";
+                case "uint", "uint32", "int" -> "7";
+                case "duration" -> "7s";
+                case "urls", "origins" -> "http://127.0.0.1:7";
+                default -> "x";
+            };
+        }
+
+        /** A value that is none of the type, and what Go says to it; empty where all texts are. */
+        Optional<String[]> invalidValueAndError() {
+            String invalid = "invalid value \"?\" for flag -" + flag + ": ";
+            return switch (type) {
+                case "bool" ->
+                        invalidCase("invalid boolean value \"?\" for -" + flag + ": parse error");
+                case "uint", "int", "duration" -> invalidCase(invalid + "parse error");
+                case "uint32" ->
+                        invalidCase(invalid + "strconv.ParseUint: parsing \"?\": invalid syntax");
+                case "urls", "origins" ->
+                        invalidCase(invalid + "URL scheme must be http, https, unix, or unixs: ?");
+                case "gates" -> invalidCase(invalid + "missing bool value for ?");
+                case "level" -> invalidCase(invalid + "unrecognized level: \"?\"");
+                case "choice" -> invalidCase(invalid + "invalid value");
+                default -> Optional.empty();
+            };
+        }
+
+        private static Optional<String[]> invalidCase(String message) {
+            return Optional.of(new String[] {"?", message});
+        }
+    }
+
+    static Stream<Arguments> specs() throws IOException {
+        try (InputStream file = FlagTableTest.class.getResourceAsStream("flags.tsv")) {
+            String table = new String(file.readAllBytes(), StandardCharsets.UTF_8);
+            return table
+                    .lines()
+                    .filter(line -> !line.startsWith("#"))
+                    .map(FlagSpec::of)
+                    .map(spec -> Arguments.of(spec.flag, spec))
+                    .toList()
+                    .stream();
+        }
+    }
+
+    @ParameterizedTest(name = "--{0}")
+    @MethodSource("specs")
+    void flagHasEtcdTypeAndDefault(String name, FlagSpec spec) {
+        ServerFlag flag = ServerFlags.get(name);
+        assertTrue(flag.isDefault(spec.defaultValue), name + " is " + flag.defaultValue());
+        assertEquals("ETCD_" + name.toUpperCase().replace('-', '_'), flag.environmentVariable());
+        assertEquals(spec.type.equals("bool"), flag.type().isSwitch());
+        assertFalse(
+                spec.type.matches("bool|u?int.*|duration")
+                        && flag.isDefault(spec.nonDefaultValue()),
+                name);
+        spec.invalidValueAndError()
+                .ifPresent(invalidCase -> {
+                    String message =
+                            assertThrows(
+                                            UsageException.class,
+                                            () ->
+                                                    CommandLine.parse(
+                                                            List.of(
+                                                                    "--"
+                                                                            + name
+                                                                            + "="
+                                                                            + invalidCase[0])))
+                                    .getMessage();
+                    assertTrue(message.startsWith(invalidCase[1]), message);
+                });
+    }
+
+    @ParameterizedTest(name = "--{0}")
+    @MethodSource("specs")
+    void nonDefaultValueIsHandledPerSupportLevel(String name, FlagSpec spec) throws UsageException {
+        ServerFlag.Support support =
+                switch (spec.support) {
+                    case "works" -> ServerFlag.Support.SUPPORTED;
+                    case "harmless" -> ServerFlag.Support.NO_EFFECT;
+                    case "refused" -> ServerFlag.Support.DEFAULT_ONLY;
+                    default -> throw new IllegalArgumentException(spec.support);
+                };
+        assertEquals(support, ServerFlags.get(name).support(), name);
+        List<String> line = List.of("--" + name + "=" + spec.nonDefaultValue());
+        switch (support) {
+            case SUPPORTED -> {
+                // What each of them changes has tests of its own.
+            }
+            case NO_EFFECT -> {
+                assertTrue(launcher().configure(line, CommandLine.parse(line)).isPresent(), name);
+                assertTrue(log.containsLine("\"flag-name\":\"" + name + "\""), log.text());
+            }
+            case DEFAULT_ONLY -> {
+                assertEquals(1, launcher().run(line), name);
+                assertTrue(log.containsLine("failed to verify flags", "--" + name), log.text());
+            }
+        }
+    }
+
+    @Test
+    void flagNamesMatchEtcd() throws IOException {
+        Set<String> listed = new TreeSet<>();
+        specs().forEach(spec -> listed.add((String) spec.get()[0]));
+        List<String> defined = new ArrayList<>();
+        for (ServerFlag flag : ServerFlags.ALL) {
+            boolean quorateOnly =
+                    flag.section() == Section.STORAGE
+                            || flag.section() == Section.POLICY
+                            || flag.section() == Section.CONSOLE
+                            || flag.section() == Section.LEGACY
+                            || flag.name().equals("version");
+            if (!quorateOnly) defined.add(flag.name());
+        }
+        assertEquals(
+                String.join("\n", listed), String.join("\n", defined.stream().sorted().toList()));
+    }
+
+    @Test
+    @Tag("FL-100")
+    void featureGatesHaveEtcdDefaults() {
+        assertEquals(
+                "AllAlpha ALPHA false, AllBeta BETA false, CompactHashCheck ALPHA false,"
+                        + " FastLeaseKeepAlive BETA true, InitialCorruptCheck ALPHA false,"
+                        + " LeaseCheckpoint ALPHA false, LeaseCheckpointPersist ALPHA false,"
+                        + " PriorityRequest ALPHA false, SetMemberLocalAddr ALPHA false,"
+                        + " StopGRPCServiceOnDefrag ALPHA false, TxnModeWriteWithSharedBuffer BETA"
+                        + " true",
+                String.join(
+                        ", ",
+                        FeatureGates.list("").stream()
+                                .map(gate ->
+                                        gate.name() + " " + gate.stage() + " " + gate.enabled())
+                                .toList()));
+    }
+
+    private Launcher launcher() {
+        PrintStream discard = new PrintStream(new ByteArrayOutputStream());
+        return new Launcher(Map.of(), Optional.empty(), log.log(), discard, discard);
+    }
+}

@@ -1,0 +1,110 @@
+package io.quorate.etcd.flags;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.flag.UsageException;
+import io.quorate.etcd.Launcher;
+import io.quorate.etcd.logging.CapturedLog;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** No secret reaches the log, an error message, or the configuration that endpoints show. */
+class SecretRedactionTest {
+    private static final String SECRET = "sesame";
+
+    @TempDir Path directory;
+
+    /** Returns the log, standard error and what endpoints may show for a configuration. */
+    private static String output(Map<String, String> environment, String... arguments) {
+        var log = new CapturedLog();
+        var bytes = new ByteArrayOutputStream();
+        var err = new PrintStream(bytes, true);
+        var launcher = new Launcher(environment, Optional.empty(), log.log(), err, err);
+        List<String> all = List.of(arguments);
+        try {
+            launcher.configure(all, CommandLine.parse(all))
+                    .ifPresent(config ->
+                            err.print(
+                                    config.http().extensions()
+                                            + " "
+                                            + config.http().commandLine()));
+        } catch (UsageException e) {
+            launcher.run(all);
+        }
+        return bytes + log.text();
+    }
+
+    private String outputOfFile(String yaml) throws IOException {
+        Path file = java.nio.file.Files.writeString(directory.resolve("etcd.yml"), yaml);
+        return output(Map.of(), "--config-file=" + file);
+    }
+
+    private static void assertRedacted(String output) {
+        assertFalse(output.isEmpty());
+        assertFalse(output.contains(SECRET), output);
+    }
+
+    private static List<String> secretValues(ServerFlag flag) {
+        String url = "http://u:" + SECRET + "@127.0.0.1:1";
+        return switch (flag.type()) {
+            case PASSWORD -> List.of(SECRET, "-" + SECRET, "a=" + SECRET);
+            case USER -> List.of("u:" + SECRET);
+            case SETTINGS -> List.of("file.key=" + SECRET, "key=" + SECRET, SECRET);
+            case URLS, ORIGINS -> List.of(url, url + "/path", "http://127.0.0.1:2," + url);
+            default ->
+                    flag.name().matches("discovery(-proxy|-endpoints|-service-url)?")
+                            ? List.of(url)
+                            : List.of();
+        };
+    }
+
+    @Test
+    void everySecretFlagIsRedactedInEveryForm() throws IOException {
+        List<String> covered = new ArrayList<>();
+        for (ServerFlag flag : ServerFlags.ALL) {
+            for (String value : secretValues(flag)) {
+                covered.add(flag.name());
+                assertRedacted(output(Map.of(), "--" + flag.name(), value));
+                assertRedacted(output(Map.of(), "-" + flag.name() + "=" + value));
+                assertRedacted(output(Map.of(), "---" + flag.name() + "=" + value));
+                assertRedacted(output(Map.of(flag.environmentVariable(), value)));
+                assertRedacted(outputOfFile(flag.name() + ": '" + value + "'\n"));
+            }
+            if (flag.name().matches(".*(password|passphrase|secret).*")) {
+                assertTrue(
+                        covered.contains(flag.name()), flag.name() + " must be of type PASSWORD");
+            }
+        }
+        assertRedacted(output(Map.of(), "--discovery-proxy=u:" + SECRET + "@proxy:3128"));
+        assertRedacted(output(Map.of(), "--initial-cluster=a=http://u:" + SECRET + "@a:1"));
+    }
+
+    @Test
+    void misspelledNamesDoNotRevealTheirValues() {
+        assertRedacted(output(Map.of("ETCD_DISCOVERY_PASWORD", SECRET)));
+        assertRedacted(output(Map.of(), "--discovery-pasword=" + SECRET));
+        assertRedacted(output(Map.of(), "stray", "--discovery-pasword=" + SECRET));
+    }
+
+    @Test
+    void errorsInTheConfigurationFileDoNotQuoteSecrets() throws IOException {
+        String auth = "discovery-config:\n  client:\n    auth:";
+        for (String value : List.of("%s", "\"%s", "%s: x", "*%s", "@%s", "[%s]")) {
+            assertRedacted(outputOfFile(auth + "\n      password: " + value.formatted(SECRET)));
+        }
+        assertRedacted(outputOfFile(auth + " root:" + SECRET));
+        assertRedacted(outputOfFile("storage-setting:\n  password: " + SECRET));
+        assertRedacted(outputOfFile("storage-setting:\n  file:\n    password: " + SECRET));
+    }
+}

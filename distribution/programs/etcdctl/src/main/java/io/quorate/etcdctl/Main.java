@@ -1,0 +1,51 @@
+package io.quorate.etcdctl;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.api.tls.NetworkDefaults;
+import io.quorate.cli.Program;
+import io.quorate.cli.terminal.Terminal;
+import io.quorate.etcdctl.connection.ClientThreads;
+import io.quorate.etcdctl.v2.EtcdctlV2;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** {@code bin/etcdctl}. */
+public final class Main {
+    /** With the value 2 the tool speaks the v2 API. */
+    private static final String API_VERSION_VARIABLE = "ETCDCTL_API";
+
+    private Main() {}
+
+    /** Runs one command and ends the process with its exit code. */
+    public static void main(String[] args) {
+        NetworkDefaults.apply();
+        int code = run(Terminal.ofProcess(), environment(), Program.rawArguments(args));
+        ClientThreads.awaitTermination();
+        Runtime.getRuntime().halt(code);
+    }
+
+    /**
+     * Runs one command in the current JVM and returns its exit code. Commands that handle signals
+     * or start child processes need a process of their own.
+     *
+     * @param environment the environment variables, with values as byte strings
+     * @param arguments the command line after the program name, as byte strings
+     */
+    public static int run(
+            Terminal terminal, Map<String, String> environment, List<String> arguments) {
+        return "2".equals(environment.get(API_VERSION_VARIABLE))
+                ? EtcdctlV2.run(terminal, environment, arguments)
+                : Etcdctl.program(terminal, environment).run(arguments);
+    }
+
+    /** The process's variables as byte strings. */
+    static Map<String, String> environment() {
+        Map<String, String> environment = new HashMap<>();
+        for (Map.Entry<String, String> variable : System.getenv().entrySet()) {
+            environment.put(variable.getKey(), ByteStrings.encodeUtf8(variable.getValue()));
+        }
+        return environment;
+    }
+}

@@ -1,0 +1,292 @@
+package io.quorate.etcdctl;
+
+import io.grpc.Attributes;
+import io.grpc.Deadline;
+import io.grpc.stub.StreamObserver;
+import io.quorate.api.http.grpc.server.GrpcServer;
+import io.quorate.api.http.grpc.server.GrpcServerConnection;
+import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.api.http.grpc.server.TrafficListener;
+import io.quorate.api.http.http2.ByteSink;
+import io.quorate.api.proto.AlarmRequest;
+import io.quorate.api.proto.AlarmResponse;
+import io.quorate.api.proto.ClusterGrpc;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.DeleteRangeResponse;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrantRequest;
+import io.quorate.api.proto.LeaseGrantResponse;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.Member;
+import io.quorate.api.proto.MemberListRequest;
+import io.quorate.api.proto.MemberListResponse;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.PutResponse;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.api.proto.ResponseHeader;
+import io.quorate.api.proto.StatusRequest;
+import io.quorate.api.proto.StatusResponse;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.TxnResponse;
+import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.api.tls.SelfSignedCertificates;
+import io.quorate.api.tls.TlsConfig;
+import io.quorate.api.tls.TlsContexts;
+import io.quorate.api.tls.TlsPolicy;
+import io.quorate.cli.Program;
+import io.quorate.cli.terminal.Terminal;
+import io.quorate.etcdctl.connection.ClientThreads;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
+
+/**
+ * Some commands against a server of canned answers in this process, for the JVM to record the
+ * tool's start-up cache from. {@code QUORATE_AOT=record bin/etcdctl} runs it.
+ */
+public final class Warmup {
+    private static final int ROUNDS = 30;
+    private static final int TLS_ROUNDS = 5;
+
+    private Warmup() {}
+
+    /** Runs the commands; fails where one of them does. */
+    public static void main(String[] args) throws IOException, GeneralSecurityException {
+        // What Main does before it runs a command.
+        Program.rawArguments(args);
+        Main.environment();
+        try (ServerSocket listener = listener()) {
+            Thread.ofVirtual().start(() -> serve(listener, socket -> socket));
+            Map<String, String> endpoint = Map.of("ETCDCTL_ENDPOINTS", address(listener));
+            for (int round = 0; round < ROUNDS; round++) {
+                run(endpoint, "put", "key", "value");
+                run(endpoint, "get", "key");
+                run(endpoint, "get", "key", "--prefix", "-w", "json");
+                run(endpoint, "get", "key", "-w", "fields");
+                run(endpoint, "del", "key");
+                run(endpoint, "txn");
+                run(endpoint, "lease", "grant", "60");
+                run(endpoint, "member", "list", "-w", "table");
+                run(endpoint, "endpoint", "status");
+                run(endpoint, "endpoint", "health");
+            }
+            withTls();
+            run(endpoint, "help");
+            run(endpoint, "put", "--help");
+            run(endpoint, "version");
+            ClientThreads.awaitTermination();
+        }
+    }
+
+    /** Some of the commands with TLS, by a certificate that is there no longer than they run. */
+    private static void withTls() throws IOException, GeneralSecurityException {
+        Path directory = Files.createTempDirectory("etcdctl-warmup");
+        SelfSignedCertificates.CertificateFiles keys = WarmupCertificate.create(directory);
+        TlsContexts contexts = new TlsContexts(TlsConfig.of(keys), TlsPolicy.DEFAULT);
+        try (ServerSocket listener = listener()) {
+            Thread.ofVirtual().start(() -> serve(listener, socket -> withTls(socket, contexts)));
+            Map<String, String> endpoint =
+                    Map.of(
+                            "ETCDCTL_ENDPOINTS",
+                            "https://" + address(listener),
+                            "ETCDCTL_CACERT",
+                            keys.certificate().toString());
+            for (int round = 0; round < TLS_ROUNDS; round++) {
+                run(endpoint, "put", "key", "value");
+                run(endpoint, "get", "key");
+            }
+        } finally {
+            Files.delete(keys.certificate());
+            Files.delete(keys.key());
+            Files.delete(directory);
+        }
+    }
+
+    private static Socket withTls(Socket plain, TlsContexts contexts) throws IOException {
+        SSLSocketFactory sockets = contexts.server().getSocketFactory();
+        SSLSocket socket = (SSLSocket) sockets.createSocket(plain, null, true);
+        SSLParameters parameters = contexts.serverParameters();
+        parameters.setApplicationProtocols(new String[] {"h2"});
+        socket.setSSLParameters(parameters);
+        return socket;
+    }
+
+    private static ServerSocket listener() throws IOException {
+        return new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
+    }
+
+    private static String address(ServerSocket listener) {
+        return "127.0.0.1:" + listener.getLocalPort();
+    }
+
+    private static void run(Map<String, String> environment, String... args) {
+        InputStream transaction = new ByteArrayInputStream("\nput key value\n\n\n".getBytes());
+        Terminal terminal = new Terminal(transaction, OutputStream.nullOutputStream(), System.err);
+        Program program = Etcdctl.program(terminal, environment);
+        int code = program.run(List.of(args));
+        if (code != 0) {
+            throw new IllegalStateException(String.join(" ", args) + " ended with " + code);
+        }
+    }
+
+    /** What the server puts around a connection. */
+    private interface SocketWrapper {
+        Socket wrap(Socket plain) throws IOException;
+    }
+
+    private static void serve(ServerSocket listener, SocketWrapper wrapper) {
+        ScheduledExecutorService timer =
+                Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory());
+        GrpcServer server =
+                new GrpcServer(
+                        List.of(
+                                new FakeKv().bindService(),
+                                new FakeLease().bindService(),
+                                new FakeCluster().bindService(),
+                                new FakeMaintenance().bindService()),
+                        GrpcServerSettings.DEFAULTS,
+                        Executors.newVirtualThreadPerTaskExecutor(),
+                        timer,
+                        Deadline.getSystemTicker(),
+                        TrafficListener.NONE);
+        try {
+            while (true) {
+                Socket socket = listener.accept();
+                Thread.ofVirtual().start(() -> serve(server, socket, wrapper));
+            }
+        } catch (IOException closed) {
+            timer.shutdown();
+        }
+    }
+
+    private static void serve(GrpcServer server, Socket plain, SocketWrapper wrapper) {
+        try (plain;
+                Socket socket = wrapper.wrap(plain)) {
+            OutputStream out = socket.getOutputStream();
+            ByteSink sink =
+                    new ByteSink() {
+                        @Override
+                        public void write(byte[] bytes, int offset, int length) throws IOException {
+                            out.write(bytes, offset, length);
+                        }
+
+                        @Override
+                        public void close() {
+                            // The client ends the connection.
+                        }
+                    };
+            GrpcServerConnection connection = server.open(sink, Attributes.EMPTY);
+            byte[] bytes = new byte[1 << 14];
+            InputStream in = socket.getInputStream();
+            for (int read = in.read(bytes); read >= 0; read = in.read(bytes)) {
+                if (!connection.receive(bytes, 0, read)) return;
+                connection.readComplete();
+            }
+            connection.disconnected();
+        } catch (IOException clientDisconnected) {
+            return;
+        }
+    }
+
+    private static ResponseHeader header() {
+        return ResponseHeader.newBuilder()
+                .setClusterId(1)
+                .setMemberId(1)
+                .setRevision(1)
+                .setRaftTerm(1)
+                .build();
+    }
+
+    private static <T> void respond(StreamObserver<T> observer, T response) {
+        observer.onNext(response);
+        observer.onCompleted();
+    }
+
+    private static final class FakeKv extends KVGrpc.KVImplBase {
+        @Override
+        public void put(PutRequest request, StreamObserver<PutResponse> observer) {
+            respond(observer, PutResponse.newBuilder().setHeader(header()).build());
+        }
+
+        @Override
+        public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
+            KeyValue kv =
+                    KeyValue.newBuilder()
+                            .setKey(request.getKey())
+                            .setValue(request.getKey())
+                            .setVersion(1)
+                            .build();
+            respond(
+                    observer,
+                    RangeResponse.newBuilder().setHeader(header()).addKvs(kv).setCount(1).build());
+        }
+
+        @Override
+        public void deleteRange(
+                DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> observer) {
+            respond(observer, DeleteRangeResponse.newBuilder().setHeader(header()).build());
+        }
+
+        @Override
+        public void txn(TxnRequest request, StreamObserver<TxnResponse> observer) {
+            respond(observer, TxnResponse.newBuilder().setHeader(header()).build());
+        }
+    }
+
+    private static final class FakeLease extends LeaseGrpc.LeaseImplBase {
+        @Override
+        public void leaseGrant(
+                LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> observer) {
+            respond(
+                    observer,
+                    LeaseGrantResponse.newBuilder()
+                            .setHeader(header())
+                            .setID(1)
+                            .setTTL(request.getTTL())
+                            .build());
+        }
+    }
+
+    private static final class FakeCluster extends ClusterGrpc.ClusterImplBase {
+        @Override
+        public void memberList(
+                MemberListRequest request, StreamObserver<MemberListResponse> observer) {
+            respond(
+                    observer,
+                    MemberListResponse.newBuilder()
+                            .setHeader(header())
+                            .addMembers(Member.newBuilder().setID(1).setName("m1"))
+                            .build());
+        }
+    }
+
+    private static final class FakeMaintenance extends MaintenanceGrpc.MaintenanceImplBase {
+        @Override
+        public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
+            respond(observer, StatusResponse.newBuilder().setHeader(header()).setDbSize(1).build());
+        }
+
+        @Override
+        public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> observer) {
+            respond(observer, AlarmResponse.newBuilder().setHeader(header()).build());
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package io.quorate.etcdctl.command.auth;
+
+import io.quorate.api.proto.AuthDisableRequest;
+import io.quorate.api.proto.AuthEnableRequest;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthRoleAddRequest;
+import io.quorate.api.proto.AuthStatusRequest;
+import io.quorate.api.proto.AuthUserGrantRoleRequest;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.etcdctl.connection.CommandContext;
+import io.quorate.etcdctl.connection.EtcdctlClient;
+import io.quorate.etcdctl.connection.RpcException;
+
+/** {@code auth …} (CT-52). */
+public final class AuthCommands {
+    private static final String ROOT = "root";
+    private static final String NO_ROOT_ROLE = "etcdserver: root user does not have root role";
+
+    private AuthCommands() {}
+
+    public static Command command() {
+        return Command.parent(
+                "auth <enable or disable>",
+                "Enable or disable authentication. Use `etcdctl auth --help` to see subcommands",
+                "Enable or disable authentication",
+                Command.leaf("enable", "Enables authentication", AuthCommands::enable),
+                Command.leaf("disable", "Disables authentication", AuthCommands::disable),
+                Command.leaf("status", "Returns authentication status", AuthCommands::status));
+    }
+
+    private static void requireNoArguments(Invocation invocation) {
+        if (!invocation.arguments().isEmpty()) {
+            throw ExitException.badArguments(
+                    "auth "
+                            + invocation.command().name()
+                            + " command does not accept any arguments");
+        }
+    }
+
+    /** Gives the user root the role root when it has not got it. */
+    private static void enable(Invocation invocation) {
+        requireNoArguments(invocation);
+        try (EtcdctlClient cluster = CommandContext.create(invocation).connect()) {
+            try {
+                enable(cluster);
+            } catch (RpcException e) {
+                if (!e.hasDescription(NO_ROOT_ROLE)) throw e;
+                cluster.write(
+                        AuthGrpc.getRoleAddMethod(),
+                        AuthRoleAddRequest.newBuilder().setName(ROOT).build());
+                cluster.write(
+                        AuthGrpc.getUserGrantRoleMethod(),
+                        AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT).build());
+                enable(cluster);
+            }
+        }
+        invocation.terminal().println("Authentication Enabled");
+    }
+
+    private static void enable(EtcdctlClient cluster) {
+        cluster.write(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
+    }
+
+    private static void disable(Invocation invocation) {
+        requireNoArguments(invocation);
+        try (EtcdctlClient cluster = CommandContext.create(invocation).connect()) {
+            cluster.write(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
+        }
+        invocation.terminal().println("Authentication Disabled");
+    }
+
+    private static void status(Invocation invocation) {
+        requireNoArguments(invocation);
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connect()) {
+            context.printer()
+                    .authStatus(
+                            cluster.read(
+                                    AuthGrpc.getAuthStatusMethod(),
+                                    AuthStatusRequest.getDefaultInstance()));
+        }
+    }
+}

@@ -1,0 +1,228 @@
+package io.quorate.etcdctl.command.auth;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthRoleAddRequest;
+import io.quorate.api.proto.AuthRoleDeleteRequest;
+import io.quorate.api.proto.AuthRoleGetRequest;
+import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
+import io.quorate.api.proto.AuthRoleListRequest;
+import io.quorate.api.proto.AuthRoleRevokePermissionRequest;
+import io.quorate.api.proto.auth.Permission;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.etcdctl.connection.CommandContext;
+import io.quorate.etcdctl.connection.EtcdctlClient;
+import io.quorate.etcdctl.util.KeyRanges;
+
+import java.util.List;
+import java.util.Locale;
+
+/** {@code role …} (CT-54, CT-55). */
+public final class RoleCommands {
+    private RoleCommands() {}
+
+    public static Command command() {
+        return Command.parent(
+                "role <subcommand>",
+                "Role related commands. Use `etcdctl role --help` to see subcommands",
+                "Role related commands",
+                Command.leaf("add <role name>", "Adds a new role", RoleCommands::add),
+                Command.leaf("delete <role name>", "Deletes a role", RoleCommands::delete),
+                Command.leaf(
+                        "get <role name>",
+                        "Gets detailed information of a role",
+                        RoleCommands::get),
+                Command.leaf("list", "Lists all roles", RoleCommands::list),
+                Command.leaf(
+                        "grant-permission [options] <role name> <permission type> <key> [endkey]",
+                        "Grants a key to a role",
+                        RoleCommands::grant,
+                        Flag.bool("prefix", "grant a prefix permission"),
+                        Flag.bool(
+                                "from-key",
+                                "grant a permission of keys that are greater than or equal to the"
+                                        + " given key using byte compare")),
+                Command.leaf(
+                        "revoke-permission <role name> <key> [endkey]",
+                        "Revokes a key from a role",
+                        RoleCommands::revoke,
+                        Flag.bool("prefix", "revoke a prefix permission"),
+                        Flag.bool(
+                                "from-key",
+                                "revoke a permission of keys that are greater than or equal to the"
+                                        + " given key using byte compare")));
+    }
+
+    private static String roleArgument(Invocation invocation) {
+        if (invocation.arguments().size() != 1) {
+            throw ExitException.badArguments(
+                    "role "
+                            + invocation.command().name()
+                            + " command requires role name as its argument");
+        }
+        return invocation.arguments().getFirst();
+    }
+
+    private static void add(Invocation invocation) {
+        String role = roleArgument(invocation);
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            context.printer()
+                    .authChange(
+                            "Role " + role + " created",
+                            cluster.write(
+                                    AuthGrpc.getRoleAddMethod(),
+                                    AuthRoleAddRequest.newBuilder()
+                                            .setName(ByteStrings.decodeUtf8(role))
+                                            .build()));
+        }
+    }
+
+    private static void delete(Invocation invocation) {
+        String role = roleArgument(invocation);
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            context.printer()
+                    .authChange(
+                            "Role " + role + " deleted",
+                            cluster.write(
+                                    AuthGrpc.getRoleDeleteMethod(),
+                                    AuthRoleDeleteRequest.newBuilder()
+                                            .setRole(ByteStrings.decodeUtf8(role))
+                                            .build()));
+        }
+    }
+
+    private static void get(Invocation invocation) {
+        String role = roleArgument(invocation);
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            context.printer()
+                    .roleGet(
+                            role,
+                            cluster.read(
+                                    AuthGrpc.getRoleGetMethod(),
+                                    AuthRoleGetRequest.newBuilder()
+                                            .setRole(ByteStrings.decodeUtf8(role))
+                                            .build()));
+        }
+    }
+
+    private static void list(Invocation invocation) {
+        if (!invocation.arguments().isEmpty()) {
+            throw ExitException.badArguments("role list command requires no arguments");
+        }
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            context.printer()
+                    .roleList(
+                            cluster.read(
+                                    AuthGrpc.getRoleListMethod(),
+                                    AuthRoleListRequest.getDefaultInstance()));
+        }
+    }
+
+    // ---- permissions
+
+    /** A key, and the end of a range: empty for one key, zero for all keys from there on. */
+    private record Range(ByteString key, ByteString end) {}
+
+    private static void grant(Invocation invocation) {
+        List<String> args = invocation.arguments();
+        if (args.size() < 3) {
+            throw ExitException.badArguments(
+                    "role grant command requires role name, permission type, and key [endkey] as"
+                            + " its argument");
+        }
+        Permission.Type type =
+                switch (args.get(1).toUpperCase(Locale.ROOT)) {
+                    case "READ" -> Permission.Type.READ;
+                    case "WRITE" -> Permission.Type.WRITE;
+                    case "READWRITE" -> Permission.Type.READWRITE;
+                    default ->
+                            throw ExitException.badArguments(
+                                    "invalid permission type: " + args.get(1));
+                };
+        Range range = parseRange(args.subList(2, args.size()), invocation.flags());
+        AuthRoleGrantPermissionRequest request =
+                AuthRoleGrantPermissionRequest.newBuilder()
+                        .setName(ByteStrings.decodeUtf8(args.getFirst()))
+                        .setPerm(
+                                Permission.newBuilder()
+                                        .setPermType(type)
+                                        .setKey(range.key())
+                                        .setRangeEnd(range.end()))
+                        .build();
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            context.printer()
+                    .authChange(
+                            "Role " + args.getFirst() + " updated",
+                            cluster.write(AuthGrpc.getRoleGrantPermissionMethod(), request));
+        }
+    }
+
+    private static void revoke(Invocation invocation) {
+        List<String> args = invocation.arguments();
+        if (args.size() < 2) {
+            throw ExitException.badArguments(
+                    "role revoke-permission command requires role name and key [endkey] as its"
+                            + " argument");
+        }
+        Range range = parseRange(args.subList(1, args.size()), invocation.flags());
+        AuthRoleRevokePermissionRequest request =
+                AuthRoleRevokePermissionRequest.newBuilder()
+                        .setRole(ByteStrings.decodeUtf8(args.getFirst()))
+                        .setKey(range.key())
+                        .setRangeEnd(range.end())
+                        .build();
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            context.printer()
+                    .authChange(
+                            revokedMessage(args.get(0), args.get(1), range.end()),
+                            cluster.write(AuthGrpc.getRoleRevokePermissionMethod(), request));
+        }
+    }
+
+    private static String revokedMessage(String role, String key, ByteString end) {
+        if (end.isEmpty()) return "Permission of key " + key + " is revoked from role " + role;
+        String range =
+                end.equals(KeyRanges.ZERO)
+                        ? "[" + key + ", <open ended>"
+                        : "[" + key + ", " + KeyRanges.toByteString(end) + ")";
+        return "Permission of range " + range + " is revoked from role " + role;
+    }
+
+    private static Range parseRange(List<String> args, FlagValues flags) {
+        boolean prefix = flags.getBoolean("prefix");
+        boolean fromKey = flags.getBoolean("from-key");
+        ByteString key = KeyRanges.toBytes(args.getFirst());
+        if (key.isEmpty()) {
+            if (prefix && fromKey) throw mutuallyExclusiveFlags();
+            return new Range(KeyRanges.ZERO, prefix || fromKey ? KeyRanges.ZERO : ByteString.EMPTY);
+        }
+        if (args.size() > 1) {
+            if (prefix) {
+                throw ExitException.badArguments("unexpected endkey argument with --prefix flag");
+            }
+            if (fromKey) {
+                throw ExitException.badArguments("unexpected endkey argument with --from-key flag");
+            }
+            return new Range(key, KeyRanges.toBytes(args.get(1)));
+        }
+        if (prefix && fromKey) throw mutuallyExclusiveFlags();
+        if (prefix) return new Range(key, KeyRanges.prefixEnd(key));
+        return new Range(key, fromKey ? KeyRanges.ZERO : ByteString.EMPTY);
+    }
+
+    private static ExitException mutuallyExclusiveFlags() {
+        return ExitException.badArguments("--from-key and --prefix flags are mutually exclusive");
+    }
+}

@@ -1,0 +1,257 @@
+package io.quorate.etcdctl.command.auth;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthRoleGetRequest;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.AuthUserChangePasswordRequest;
+import io.quorate.api.proto.AuthUserDeleteRequest;
+import io.quorate.api.proto.AuthUserGetRequest;
+import io.quorate.api.proto.AuthUserGetResponse;
+import io.quorate.api.proto.AuthUserGrantRoleRequest;
+import io.quorate.api.proto.AuthUserListRequest;
+import io.quorate.api.proto.AuthUserRevokeRoleRequest;
+import io.quorate.api.proto.auth.UserAddOptions;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagType;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.etcdctl.connection.CommandContext;
+import io.quorate.etcdctl.connection.CredentialPrompt;
+import io.quorate.etcdctl.connection.EtcdctlClient;
+
+import java.io.IOException;
+import java.util.List;
+
+/** {@code user …} (CT-53). */
+public final class UserCommands {
+    private UserCommands() {}
+
+    public static Command command() {
+        return Command.parent(
+                "user <subcommand>",
+                "User related commands. Use `etcdctl user --help` to see subcommands",
+                "User related commands",
+                Command.leaf(
+                        "add <user name or user:password> [options]",
+                        "Adds a new user",
+                        UserCommands::add,
+                        interactive("Read password from stdin instead of interactive terminal"),
+                        Flag.string(
+                                "new-user-password", "Supply password from the command line flag"),
+                        Flag.bool(
+                                "no-password",
+                                "Create a user without password (CN based auth only)")),
+                Command.leaf("delete <user name>", "Deletes a user", UserCommands::delete),
+                Command.leaf(
+                        "get <user name> [options]",
+                        "Gets detailed information of a user",
+                        UserCommands::get,
+                        Flag.bool("detail", "Show permissions of roles granted to the user")),
+                Command.leaf("list", "Lists all users", UserCommands::list),
+                Command.leaf(
+                        "passwd <user name> [options]",
+                        "Changes password of user",
+                        UserCommands::changePassword,
+                        interactive(
+                                "If true, read password from stdin instead of interactive"
+                                        + " terminal")),
+                Command.leaf(
+                        "grant-role <user name> <role name>",
+                        "Grants a role to a user",
+                        UserCommands::grantRole),
+                Command.leaf(
+                        "revoke-role <user name> <role name>",
+                        "Revokes a role from a user",
+                        UserCommands::revokeRole));
+    }
+
+    private static Flag interactive(String usage) {
+        return Flag.of("interactive", FlagType.BOOL, "true", usage);
+    }
+
+    private static List<String> requireArguments(
+            Invocation invocation, int count, String errorMessage) {
+        if (invocation.arguments().size() != count) throw ExitException.badArguments(errorMessage);
+        return invocation.arguments();
+    }
+
+    private static String text(String bytes) {
+        return ByteStrings.decodeUtf8(bytes);
+    }
+
+    // ---- passwords
+
+    private static void add(Invocation invocation) {
+        String name =
+                requireArguments(
+                                invocation,
+                                1,
+                                "user add command requires user name as its argument")
+                        .getFirst();
+        AuthUserAddRequest.Builder request = AuthUserAddRequest.newBuilder();
+        String passwordFlag = invocation.flags().getString("new-user-password");
+        boolean noPassword = invocation.flags().getBoolean("no-password");
+        int colon = name.indexOf(':');
+        String user = name;
+        if (!noPassword && !passwordFlag.isEmpty()) {
+            request.setPassword(text(passwordFlag));
+        } else if (!noPassword && colon >= 0) {
+            user = name.substring(0, colon);
+            if (user.isEmpty()) throw ExitException.badArguments("empty user name is not allowed");
+            request.setPassword(text(name.substring(colon + 1)));
+        } else if (!noPassword) {
+            request.setPassword(text(readPassword(invocation, name)));
+        }
+        request.setName(text(user))
+                .setOptions(UserAddOptions.newBuilder().setNoPassword(noPassword));
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            context.printer()
+                    .authChange(
+                            "User " + user + " created",
+                            cluster.write(AuthGrpc.getUserAddMethod(), request.build()));
+        }
+    }
+
+    private static String readPassword(Invocation invocation, String user) {
+        if (invocation.flags().getBoolean("interactive")) {
+            return CredentialPrompt.readNewPassword(user, invocation.terminal());
+        }
+        try {
+            return invocation.terminal().readWord();
+        } catch (IOException treatedAsEmpty) {
+            return "";
+        }
+    }
+
+    private static void changePassword(Invocation invocation) {
+        String user =
+                requireArguments(
+                                invocation,
+                                1,
+                                "user passwd command requires user name as its argument")
+                        .getFirst();
+        AuthUserChangePasswordRequest request =
+                AuthUserChangePasswordRequest.newBuilder()
+                        .setName(text(user))
+                        .setPassword(text(readPassword(invocation, user)))
+                        .build();
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            context.printer()
+                    .authChange(
+                            "Password updated",
+                            cluster.write(AuthGrpc.getUserChangePasswordMethod(), request));
+        }
+    }
+
+    // ---- the others
+
+    private static void delete(Invocation invocation) {
+        String user =
+                requireArguments(
+                                invocation,
+                                1,
+                                "user delete command requires user name as its argument")
+                        .getFirst();
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            context.printer()
+                    .authChange(
+                            "User " + user + " deleted",
+                            cluster.write(
+                                    AuthGrpc.getUserDeleteMethod(),
+                                    AuthUserDeleteRequest.newBuilder()
+                                            .setName(text(user))
+                                            .build()));
+        }
+    }
+
+    private static void get(Invocation invocation) {
+        String user =
+                requireArguments(
+                                invocation,
+                                1,
+                                "user get command requires user name as its argument")
+                        .getFirst();
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            AuthUserGetResponse response =
+                    cluster.read(
+                            AuthGrpc.getUserGetMethod(),
+                            AuthUserGetRequest.newBuilder().setName(text(user)).build());
+            if (invocation.flags().getBoolean("detail")) {
+                printRoleDetails(context, cluster, user, response.getRolesList());
+            } else context.printer().userGet(user, response);
+        }
+    }
+
+    /** All formats begin with the same line here. */
+    private static void printRoleDetails(
+            CommandContext context, EtcdctlClient cluster, String user, List<String> roles) {
+        context.terminal().println("User: " + user);
+        for (String role : roles) {
+            context.terminal().println("");
+            context.printer()
+                    .roleGet(
+                            ByteStrings.encodeUtf8(role),
+                            cluster.read(
+                                    AuthGrpc.getRoleGetMethod(),
+                                    AuthRoleGetRequest.newBuilder().setRole(role).build()));
+        }
+    }
+
+    private static void list(Invocation invocation) {
+        requireArguments(invocation, 0, "user list command requires no arguments");
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            context.printer()
+                    .userList(
+                            cluster.read(
+                                    AuthGrpc.getUserListMethod(),
+                                    AuthUserListRequest.getDefaultInstance()));
+        }
+    }
+
+    private static void grantRole(Invocation invocation) {
+        List<String> args =
+                requireArguments(
+                        invocation,
+                        2,
+                        "user grant command requires user name and role name as its argument");
+        AuthUserGrantRoleRequest request =
+                AuthUserGrantRoleRequest.newBuilder()
+                        .setUser(text(args.get(0)))
+                        .setRole(text(args.get(1)))
+                        .build();
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            context.printer()
+                    .authChange(
+                            "Role " + args.get(1) + " is granted to user " + args.get(0),
+                            cluster.write(AuthGrpc.getUserGrantRoleMethod(), request));
+        }
+    }
+
+    private static void revokeRole(Invocation invocation) {
+        List<String> args =
+                requireArguments(
+                        invocation,
+                        2,
+                        "user revoke-role requires user name and role name as its argument");
+        AuthUserRevokeRoleRequest request =
+                AuthUserRevokeRoleRequest.newBuilder()
+                        .setName(text(args.get(0)))
+                        .setRole(text(args.get(1)))
+                        .build();
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            context.printer()
+                    .authChange(
+                            "Role " + args.get(1) + " is revoked from user " + args.get(0),
+                            cluster.write(AuthGrpc.getUserRevokeRoleMethod(), request));
+        }
+    }
+}

@@ -1,0 +1,480 @@
+package io.quorate.etcdctl.command.check;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.RetryPolicy;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.http.client.HttpClient;
+import io.quorate.api.http.client.HttpUrl;
+import io.quorate.api.http.client.Request;
+import io.quorate.api.http.client.TlsLayer;
+import io.quorate.api.proto.CompactionRequest;
+import io.quorate.api.proto.DefragmentRequest;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.DeleteRangeResponse;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagType;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.Terminal;
+import io.quorate.etcdctl.connection.CommandContext;
+import io.quorate.etcdctl.connection.EtcdctlClient;
+import io.quorate.etcdctl.connection.RpcException;
+import io.quorate.etcdctl.util.KeyRanges;
+import io.quorate.etcdctl.util.Signals;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+
+/** {@code check perf} and {@code check datascale} (CT-56, CT-57). */
+public final class CheckCommands {
+    private static final int PERF_SECONDS = 60;
+    private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(30);
+    private static final String MEMORY_METRIC = "process_resident_memory_bytes";
+
+    /** Below this part of the wanted writes a second the cluster fails. */
+    private static final double MIN_THROUGHPUT_RATIO = 0.9;
+
+    private static final double MAX_LATENCY_SECONDS = 0.5;
+    private static final double MAX_STDDEV_SECONDS = 0.1;
+
+    private CheckCommands() {}
+
+    public static Command command() {
+        return Command.parent(
+                "check <subcommand>",
+                "commands for checking properties of the etcd cluster. Use `etcdctl check --help`"
+                        + " to see subcommands",
+                "commands for checking properties of the etcd cluster",
+                MigrationCheck.command(),
+                Command.leaf(
+                        "perf [options]",
+                        "Check the performance of the etcd cluster",
+                        CheckCommands::perf,
+                        flags(
+                                "The performance check's workload model. Accepted workloads:"
+                                        + " s(small), m(medium), l(large), xl(xLarge). Different"
+                                        + " workload models use different configurations in terms"
+                                        + " of number of clients and expected throughput.",
+                                "/etcdctl-check-perf/",
+                                "The prefix for writing the performance check's keys.",
+                                "small",
+                                "medium",
+                                "large",
+                                "xLarge")),
+                Command.leaf(
+                                "datascale [options]",
+                                "Check the memory usage of holding data for different workloads on"
+                                        + " a given server endpoint.",
+                                CheckCommands::datascale,
+                                flags(
+                                        "The datascale check's workload model. Accepted workloads:"
+                                                + " s(small), m(medium), l(large), xl(xLarge)",
+                                        "/etcdctl-check-datascale/",
+                                        "The prefix for writing the datascale check's keys."))
+                        .withDescription(
+                                "If no endpoint is provided, localhost will be used. If multiple"
+                                        + " endpoints are provided, first endpoint will be used."));
+    }
+
+    private static Flag[] flags(
+            String loadUsage, String prefix, String prefixUsage, String... choices) {
+        return new Flag[] {
+            Flag.of("load", FlagType.STRING, "s", loadUsage).withChoices(choices),
+            Flag.of("prefix", FlagType.STRING, prefix, prefixUsage),
+            Flag.bool("auto-compact", "Compact storage with last revision after test is finished."),
+            Flag.bool("auto-defrag", "Defragment storage after test is finished.")
+        };
+    }
+
+    /**
+     * How much is asked of the cluster.
+     *
+     * @param clients connections, each with one call at a time
+     * @param perSecond writes a second that {@code perf} makes
+     * @param keys keys that {@code datascale} writes
+     */
+    private enum Workload {
+        SMALL(50, 150, 10_000),
+        MEDIUM(200, 1_000, 100_000),
+        LARGE(500, 8_000, 1_000_000),
+        X_LARGE(1_000, 15_000, 3_000_000);
+
+        private final int clients;
+        private final int perSecond;
+        private final int keys;
+
+        Workload(int clients, int perSecond, int keys) {
+            this.clients = clients;
+            this.perSecond = perSecond;
+            this.keys = keys;
+        }
+
+        static Workload of(FlagValues flags) {
+            String name = flags.getString("load");
+            return switch (name) {
+                case "s", "small" -> SMALL;
+                case "m", "medium" -> MEDIUM;
+                case "l", "large" -> LARGE;
+                case "xl", "xLarge" -> X_LARGE;
+                default ->
+                        throw new ExitException(
+                                ExitException.BAD_FEATURE, "unknown load option " + name);
+            };
+        }
+    }
+
+    // ---- what both do
+
+    /** Where writes come from: each client takes the next one, or ends when there is none. */
+    private interface PutSource {
+        Optional<PutRequest> next();
+    }
+
+    private static RequestStats write(
+            CommandContext context, Workload workload, PutSource puts, Runnable afterEach) {
+        RequestStats stats = new RequestStats();
+        List<EtcdctlClient> clients = new ArrayList<>();
+        for (int i = 0; i < workload.clients; i++) clients.add(context.connectWithoutTimeout());
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (EtcdctlClient client : clients) {
+                threads.execute(() -> write(client, puts, stats, afterEach));
+            }
+        }
+        clients.forEach(EtcdctlClient::close);
+        return stats;
+    }
+
+    private static void write(
+            EtcdctlClient client, PutSource puts, RequestStats stats, Runnable afterEach) {
+        for (Optional<PutRequest> put = puts.next(); put.isPresent(); put = puts.next()) {
+            long start = System.nanoTime();
+            try {
+                client.client().call(KVGrpc.getPutMethod(), put.get(), RetryPolicy.NON_IDEMPOTENT);
+                stats.recordSuccess((System.nanoTime() - start) / 1e9);
+            } catch (StatusRuntimeException e) {
+                stats.recordFailure(new RpcException(e.getStatus()).getMessage());
+            }
+            afterEach.run();
+        }
+    }
+
+    private static void requireEmptyPrefix(EtcdctlClient cluster, String prefix, String quote) {
+        ByteString key = KeyRanges.toBytes(prefix);
+        RangeRequest probe =
+                RangeRequest.newBuilder()
+                        .setKey(key)
+                        .setRangeEnd(KeyRanges.prefixEnd(key))
+                        .setLimit(1)
+                        .build();
+        if (cluster.read(KVGrpc.getRangeMethod(), probe).getKvsCount() > 0) {
+            throw new ExitException(
+                    ExitException.INVALID_INPUT,
+                    "prefix "
+                            + GoFormat.quote(prefix)
+                            + " has keys. Delete with "
+                            + quote
+                            + "etcdctl del --prefix "
+                            + prefix
+                            + quote
+                            + " first");
+        }
+    }
+
+    /** A key of a random number behind the prefix, always as long. */
+    private static ByteString randomKey(ByteString prefix, int bytes, SplittableRandom random) {
+        byte[] name = new byte[bytes];
+        long number = random.nextLong(Long.MAX_VALUE);
+        for (int i = 0; number != 0; i++) {
+            name[i] = (byte) (number & 0x7f | 0x80);
+            number >>>= 7;
+        }
+        return prefix.concat(ByteString.copyFrom(name));
+    }
+
+    private static DeleteRangeResponse delete(EtcdctlClient cluster, String prefix) {
+        ByteString key = KeyRanges.toBytes(prefix);
+        return cluster.write(
+                KVGrpc.getDeleteRangeMethod(),
+                DeleteRangeRequest.newBuilder()
+                        .setKey(key)
+                        .setRangeEnd(KeyRanges.prefixEnd(key))
+                        .build());
+    }
+
+    private static void compact(EtcdctlClient cluster, long revision, Terminal terminal) {
+        terminal.println("Compacting with revision " + revision);
+        cluster.write(
+                KVGrpc.getCompactMethod(),
+                CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
+        terminal.println("Compacted with revision " + revision);
+    }
+
+    private static void defragment(CommandContext context) {
+        for (String endpoint : context.endpoints()) {
+            context.terminal().println("Defragmenting " + GoFormat.quote(endpoint));
+            try (EtcdctlClient member = context.connectToMember(endpoint)) {
+                member.write(
+                        MaintenanceGrpc.getDefragmentMethod(),
+                        DefragmentRequest.getDefaultInstance());
+            }
+            context.terminal().println("Defragmented " + GoFormat.quote(endpoint));
+        }
+    }
+
+    private static EtcdctlClient cleanupClient(CommandContext context) {
+        ClientConfig config = context.config();
+        return new EtcdctlClient(
+                config.withTimeouts(config.connectTimeout(), CLEANUP_TIMEOUT),
+                context.terminal(),
+                CommandContext.LOGGER);
+    }
+
+    private static boolean printFailures(RequestStats.Summary summary, Terminal terminal) {
+        if (summary.failures().isEmpty()) return false;
+        terminal.println("FAIL: too many errors");
+        summary.failures()
+                .forEach((reason, count) ->
+                        terminal.println("FAIL: ERROR(" + reason + ") -> " + count));
+        return true;
+    }
+
+    private static String formatDecimal(int count, double value) {
+        return String.format(Locale.ROOT, "%." + count + "f", value);
+    }
+
+    // ---- perf
+
+    /** Writes at a steady pace for a minute. */
+    private static final class RateLimitedPuts implements PutSource {
+        private final ByteString prefix;
+        private final ByteString value = ByteString.copyFrom(new byte[1024]);
+        private final long intervalNanos;
+        private final long endNanos;
+        private final AtomicBoolean interrupted;
+        private final SplittableRandom random = new SplittableRandom();
+        private long nextNanos = System.nanoTime();
+
+        RateLimitedPuts(String prefix, Workload workload, AtomicBoolean interrupted) {
+            this.prefix = KeyRanges.toBytes(prefix);
+            this.intervalNanos = 1_000_000_000L / workload.perSecond;
+            this.endNanos = nextNanos + Duration.ofSeconds(PERF_SECONDS).toNanos();
+            this.interrupted = interrupted;
+        }
+
+        @Override
+        public Optional<PutRequest> next() {
+            long due;
+            ByteString key;
+            synchronized (this) {
+                // Lost time is not made up for: the pace is an upper bound.
+                nextNanos = Math.max(nextNanos + intervalNanos, System.nanoTime() - intervalNanos);
+                due = nextNanos;
+                key = randomKey(prefix, 256, random);
+            }
+            while (due - System.nanoTime() > 0) {
+                if (interrupted.get() || due - endNanos >= 0) return Optional.empty();
+                LockSupport.parkNanos(due - System.nanoTime());
+            }
+            if (interrupted.get() || System.nanoTime() - endNanos >= 0) return Optional.empty();
+            return Optional.of(PutRequest.newBuilder().setKey(key).setValue(value).build());
+        }
+    }
+
+    private static void perf(Invocation invocation) {
+        Workload workload = Workload.of(invocation.flags());
+        String prefix = invocation.flags().getString("prefix");
+        CommandContext context = CommandContext.create(invocation);
+        Terminal terminal = invocation.terminal();
+        AtomicBoolean interrupted = new AtomicBoolean();
+        Signals.onTermination(() -> interrupted.set(true));
+        try (EtcdctlClient cluster = cleanupClient(context)) {
+            requireEmptyPrefix(cluster, prefix, "'");
+            ProgressBar bar = new ProgressBar(terminal, PERF_SECONDS);
+            Thread ticker = Thread.ofVirtual().start(() -> tickEverySecond(bar));
+            RequestStats.Summary summary =
+                    write(
+                                    context,
+                                    workload,
+                                    new RateLimitedPuts(prefix, workload, interrupted),
+                                    () -> {})
+                            .summary();
+            ticker.interrupt();
+            bar.finish();
+            cleanUp(cluster, prefix, invocation.flags().getBoolean("auto-compact"), terminal);
+            if (invocation.flags().getBoolean("auto-defrag")) defragment(context);
+            printVerdict(summary, workload, terminal);
+        }
+    }
+
+    private static void tickEverySecond(ProgressBar bar) {
+        try {
+            for (int second = 0; second < PERF_SECONDS; second++) {
+                Thread.sleep(Duration.ofSeconds(1));
+                bar.step();
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static void cleanUp(
+            EtcdctlClient cluster, String prefix, boolean compact, Terminal terminal) {
+        long revision;
+        try {
+            revision = delete(cluster, prefix).getHeader().getRevision();
+        } catch (RpcException e) {
+            terminal.println(
+                    "FAIL: Cleanup failed during key deletion: ERROR(" + e.getMessage() + ")");
+            return;
+        }
+        if (compact) compact(cluster, revision, terminal);
+    }
+
+    private static void printVerdict(
+            RequestStats.Summary summary, Workload workload, Terminal terminal) {
+        boolean passed = !printFailures(summary, terminal);
+        int writesPerSecond = (int) summary.perSecond() + 1;
+        if (summary.perSecond() / workload.perSecond <= MIN_THROUGHPUT_RATIO) {
+            terminal.println("FAIL: Throughput too low: " + writesPerSecond + " writes/s");
+            passed = false;
+        } else {
+            terminal.println("PASS: Throughput is " + writesPerSecond + " writes/s");
+        }
+        String slowest = formatDecimal(6, summary.slowest()) + "s";
+        if (summary.slowest() > MAX_LATENCY_SECONDS) {
+            terminal.println("Slowest request took too long: " + slowest);
+            passed = false;
+        } else {
+            terminal.println("PASS: Slowest request took " + slowest);
+        }
+        String stddev = formatDecimal(6, summary.stddev()) + "s";
+        if (summary.stddev() > MAX_STDDEV_SECONDS) {
+            terminal.println("Stddev too high: " + stddev);
+            passed = false;
+        } else {
+            terminal.println("PASS: Stddev is " + stddev);
+        }
+        terminal.println(passed ? "PASS" : "FAIL");
+        if (!passed) throw ExitException.silently(ExitException.ERROR);
+    }
+
+    // ---- datascale
+
+    private static void datascale(Invocation invocation) {
+        Workload workload = Workload.of(invocation.flags());
+        String prefix = invocation.flags().getString("prefix");
+        CommandContext context = CommandContext.create(invocation);
+        Terminal terminal = invocation.terminal();
+        String endpoint = context.endpoints().getFirst();
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            requireEmptyPrefix(cluster, prefix, "");
+            double before = residentMemory(context, endpoint, "before");
+            terminal.println(
+                    "Start data scale check for work load ["
+                            + workload.keys
+                            + " key-value pairs, 1024 bytes per key-value, "
+                            + workload.clients
+                            + " concurrent clients].");
+            terminal.flush();
+            RequestStats.Summary summary = writeKeys(context, workload, prefix);
+            double after = residentMemory(context, endpoint, "after");
+            long revision = delete(cluster, prefix).getHeader().getRevision();
+            if (invocation.flags().getBoolean("auto-compact")) compact(cluster, revision, terminal);
+            if (invocation.flags().getBoolean("auto-defrag")) defragment(context);
+            if (printFailures(summary, terminal)) throw ExitException.silently(ExitException.ERROR);
+            terminal.println(
+                    "PASS: Approximate system memory used : "
+                            + formatDecimal(2, (after - before) / (1024 * 1024))
+                            + " MB.");
+        }
+    }
+
+    private static RequestStats.Summary writeKeys(
+            CommandContext context, Workload workload, String prefix) {
+        ByteString start = KeyRanges.toBytes(prefix);
+        ByteString value = ByteString.copyFrom(new byte[512]);
+        AtomicLong remaining = new AtomicLong(workload.keys);
+        SplittableRandom random = new SplittableRandom();
+        PutSource puts =
+                () -> {
+                    if (remaining.getAndDecrement() <= 0) return Optional.empty();
+                    ByteString key;
+                    synchronized (random) {
+                        key = randomKey(start, 512, random);
+                    }
+                    return Optional.of(PutRequest.newBuilder().setKey(key).setValue(value).build());
+                };
+        ProgressBar bar = new ProgressBar(context.terminal(), workload.keys);
+        RequestStats stats = write(context, workload, puts, bar::step);
+        bar.finish();
+        return stats.summary();
+    }
+
+    /**
+     * The member's memory in bytes, from its metrics.
+     *
+     * @param phase for the message
+     */
+    private static double residentMemory(CommandContext context, String endpoint, String phase) {
+        try {
+            Optional<Double> bytes = readMemory(context, endpoint);
+            if (bytes.isPresent()) return bytes.get();
+            context.terminal().println("could not find: " + MEMORY_METRIC);
+        } catch (IOException | InvalidValueException e) {
+            context.terminal()
+                    .println(
+                            "fetch error: "
+                                    + ByteStrings.encodeUtf8(String.valueOf(e.getMessage())));
+        }
+        context.terminal()
+                .println(
+                        "FAIL: Could not read "
+                                + MEMORY_METRIC
+                                + " "
+                                + phase
+                                + " the put operations.");
+        throw ExitException.silently(ExitException.ERROR);
+    }
+
+    private static Optional<Double> readMemory(CommandContext context, String endpoint)
+            throws IOException {
+        String base = endpoint.contains("://") ? endpoint : "http://" + endpoint;
+        HttpUrl url = HttpUrl.parse(ByteStrings.decodeUtf8(base));
+        TlsLayer tls =
+                context.config()
+                        .tls()
+                        .map(files -> TlsLayer.of(files::context, files.serverName()))
+                        .orElse(TlsLayer.DEFAULT);
+        Duration timeout = Duration.ofSeconds(30);
+        try (var client = new HttpClient(tls, timeout, 1)) {
+            return client.send(url.origin(), Request.of("GET", url.resolve("/metrics"), timeout))
+                    .text()
+                    .lines()
+                    .filter(line -> line.startsWith(MEMORY_METRIC))
+                    .findFirst()
+                    .map(line ->
+                            Double.parseDouble(line.substring(MEMORY_METRIC.length()).strip()));
+        }
+    }
+}

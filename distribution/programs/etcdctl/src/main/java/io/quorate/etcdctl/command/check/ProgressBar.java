@@ -1,0 +1,58 @@
+package io.quorate.etcdctl.command.check;
+
+import io.quorate.cli.terminal.Terminal;
+
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+
+/** How far a long check is, on one line of standard error that is written over. */
+final class ProgressBar {
+    private static final int WIDTH = 60;
+
+    private final Terminal terminal;
+    private final long total;
+    private final long startNanos = System.nanoTime();
+    private long done;
+    private int shownPermille = -1;
+
+    /** A bar that is full after {@code total} steps. */
+    ProgressBar(Terminal terminal, long total) {
+        this.terminal = terminal;
+        this.total = total;
+        redraw();
+    }
+
+    /** One step more; redraws when that can be seen. */
+    synchronized void step() {
+        done++;
+        redraw();
+    }
+
+    private void redraw() {
+        int permille = (int) (done * 1000 / total);
+        if (permille == shownPermille) return;
+        shownPermille = permille;
+        int filled = (int) (done * WIDTH / total);
+        String head = filled == 0 || filled == WIDTH ? "" : ">";
+        String bar =
+                "-".repeat(Math.max(0, filled - head.length())) + head + "_".repeat(WIDTH - filled);
+        terminal.printErr(
+                "\r" + done + " / " + total + " [" + bar + "] " + percent() + "% " + speed());
+    }
+
+    private String percent() {
+        return BigDecimal.valueOf(done * 100)
+                .divide(BigDecimal.valueOf(total), 2, RoundingMode.HALF_UP)
+                .toPlainString();
+    }
+
+    private String speed() {
+        double seconds = (System.nanoTime() - startNanos) / 1e9;
+        return done == 0 || seconds == 0 ? "? p/s" : Math.round(done / seconds) + " p/s";
+    }
+
+    /** Leaves the bar's line. */
+    synchronized void finish() {
+        terminal.printErr("\n");
+    }
+}

@@ -1,0 +1,72 @@
+package io.quorate.etcdctl.command.cluster;
+
+import io.quorate.api.proto.AlarmMember;
+import io.quorate.api.proto.AlarmRequest;
+import io.quorate.api.proto.AlarmResponse;
+import io.quorate.api.proto.AlarmType;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.etcdctl.connection.CommandContext;
+import io.quorate.etcdctl.connection.EtcdctlClient;
+
+/** {@code alarm list} and {@code alarm disarm} (CT-46). */
+public final class AlarmCommands {
+    private AlarmCommands() {}
+
+    public static Command command() {
+        return Command.parent(
+                "alarm <subcommand>",
+                "Alarm related commands. Use `etcdctl alarm --help` to see subcommands",
+                "Alarm related commands",
+                Command.leaf("disarm", "Disarms all alarms", AlarmCommands::disarm),
+                Command.leaf("list", "Lists all alarms", AlarmCommands::list));
+    }
+
+    private static void list(Invocation invocation) {
+        requireNoArguments(invocation);
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connect()) {
+            context.printer().alarm(listAlarms(cluster));
+        }
+    }
+
+    private static void requireNoArguments(Invocation invocation) {
+        if (!invocation.arguments().isEmpty()) {
+            throw ExitException.badArguments(
+                    "alarm " + invocation.command().name() + " command accepts no arguments");
+        }
+    }
+
+    static AlarmResponse listAlarms(EtcdctlClient cluster) {
+        return cluster.read(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance());
+    }
+
+    /** Returns the name of the alarm's type or, as Go does, the number of an unknown type. */
+    public static String typeName(AlarmMember alarm) {
+        return alarm.getAlarm() == AlarmType.UNRECOGNIZED
+                ? Integer.toString(alarm.getAlarmValue())
+                : alarm.getAlarm().name();
+    }
+
+    /** Each alarm that is raised is disarmed by itself; the answers are put together. */
+    private static void disarm(Invocation invocation) {
+        requireNoArguments(invocation);
+        CommandContext context = CommandContext.create(invocation);
+        AlarmResponse.Builder disarmed = AlarmResponse.newBuilder();
+        try (EtcdctlClient cluster = context.connect()) {
+            for (AlarmMember alarm : listAlarms(cluster).getAlarmsList()) {
+                AlarmRequest request =
+                        AlarmRequest.newBuilder()
+                                .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                                .setMemberID(alarm.getMemberID())
+                                .setAlarmValue(alarm.getAlarmValue())
+                                .build();
+                disarmed.addAllAlarms(
+                        cluster.write(MaintenanceGrpc.getAlarmMethod(), request).getAlarmsList());
+            }
+        }
+        context.printer().alarm(disarmed.build());
+    }
+}

@@ -1,0 +1,259 @@
+package io.quorate.etcdctl.command.cluster;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.GoFormat;
+import io.quorate.api.proto.AlarmMember;
+import io.quorate.api.proto.AlarmResponse;
+import io.quorate.api.proto.ClusterGrpc;
+import io.quorate.api.proto.DefragmentRequest;
+import io.quorate.api.proto.HashKVRequest;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.Member;
+import io.quorate.api.proto.MemberListRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.StatusRequest;
+import io.quorate.api.proto.StatusResponse;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.etcdctl.connection.CommandContext;
+import io.quorate.etcdctl.connection.EtcdctlClient;
+import io.quorate.etcdctl.connection.RpcException;
+import io.quorate.etcdctl.printer.EndpointResults;
+import io.quorate.etcdctl.util.KeyRanges;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+
+/** {@code endpoint …} and {@code defrag}: what is done to each endpoint (CT-40 to CT-43, CT-47). */
+public final class EndpointCommands {
+    private static final Flag CLUSTER =
+            Flag.bool("cluster", "use all endpoints from the cluster member list");
+    private static final String PERMISSION_DENIED = "etcdserver: permission denied";
+    private static final String STATUS_DESCRIPTION =
+            """
+            When --write-out is set to simple, this command prints out comma-separated status lists for each endpoint.
+            The items in the lists are endpoint, ID, version, db size, is leader, is learner, raft term, raft index, raft applied index, errors.
+            """;
+
+    private EndpointCommands() {}
+
+    public static Command command() {
+        return Command.parent(
+                        "endpoint <subcommand>",
+                        "Endpoint related commands. Use `etcdctl endpoint --help` to see"
+                                + " subcommands",
+                        "Endpoint related commands",
+                        Command.leaf(
+                                "health",
+                                "Checks the healthiness of endpoints specified in `--endpoints`"
+                                        + " flag",
+                                EndpointCommands::health),
+                        Command.leaf(
+                                        "status",
+                                        "Prints out the status of endpoints specified in"
+                                                + " `--endpoints` flag",
+                                        EndpointCommands::status)
+                                .withDescription(STATUS_DESCRIPTION),
+                        Command.leaf(
+                                "hashkv",
+                                "Prints the KV history hash for each endpoint in --endpoints",
+                                EndpointCommands::hashKv,
+                                Flag.integer(
+                                        "rev",
+                                        "maximum revision to hash (default: latest revision)")))
+                .withPersistentFlags(CLUSTER);
+    }
+
+    public static Command defrag() {
+        return Command.leaf(
+                        "defrag",
+                        "Defragments the storage of the etcd members with given endpoints",
+                        EndpointCommands::defrag)
+                .withPersistentFlags(CLUSTER);
+    }
+
+    /** The endpoints to ask, one by one: those given, or those of all members. */
+    private static List<String> endpoints(CommandContext context) {
+        if (!context.flags().getBoolean("cluster")) return context.flags().getList("endpoints");
+        try (EtcdctlClient cluster = context.connect()) {
+            MemberListRequest request =
+                    MemberListRequest.newBuilder().setLinearizable(true).build();
+            List<String> endpoints = new ArrayList<>();
+            for (Member member :
+                    cluster.read(ClusterGrpc.getMemberListMethod(), request).getMembersList()) {
+                member.getClientURLsList()
+                        .forEach(url -> endpoints.add(ByteStrings.encodeUtf8(url)));
+            }
+            return endpoints;
+        } catch (RpcException e) {
+            throw new ExitException(
+                    ExitException.ERROR,
+                    "failed to fetch endpoints from etcd cluster member list: " + e.getMessage());
+        }
+    }
+
+    // ---- health
+
+    private static void health(Invocation invocation) {
+        CommandContext context = CommandContext.create(invocation);
+        List<EndpointResults.Health> results = new ArrayList<>();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            List<CompletableFuture<EndpointResults.Health>> futures =
+                    endpoints(context).stream()
+                            .map(endpoint ->
+                                    CompletableFuture.supplyAsync(
+                                            () -> health(context, endpoint), threads))
+                            .toList();
+            futures.forEach(future -> results.add(future.join()));
+        }
+        context.printer().health(results);
+        if (results.stream().anyMatch(health -> !health.error().isEmpty())) {
+            throw new ExitException(ExitException.ERROR, "unhealthy cluster");
+        }
+    }
+
+    /** A member is healthy that answers a linearizable read and has no alarm. */
+    private static EndpointResults.Health health(CommandContext context, String endpoint) {
+        long start = System.nanoTime();
+        try (EtcdctlClient member = context.connectForHealthCheck(endpoint)) {
+            Optional<String> failure = probe(member);
+            String elapsed = GoFormat.formatDuration(Duration.ofNanos(System.nanoTime() - start));
+            String error = failure.orElseGet(() -> describeAlarms(member));
+            return new EndpointResults.Health(endpoint, error.isEmpty(), elapsed, error);
+        }
+    }
+
+    private static Optional<String> probe(EtcdctlClient member) {
+        RangeRequest anyKey = RangeRequest.newBuilder().setKey(KeyRanges.toBytes("health")).build();
+        try {
+            member.read(KVGrpc.getRangeMethod(), anyKey);
+            return Optional.empty();
+        } catch (RpcException e) {
+            // A permission error also proves that the cluster reached consensus.
+            return e.hasDescription(PERMISSION_DENIED)
+                    ? Optional.empty()
+                    : Optional.of(e.getMessage());
+        }
+    }
+
+    private static String describeAlarms(EtcdctlClient member) {
+        AlarmResponse response;
+        try {
+            response = AlarmCommands.listAlarms(member);
+        } catch (RpcException e) {
+            return "Unable to fetch the alarm list";
+        }
+        if (response.getAlarmsCount() == 0) return "";
+        StringBuilder text = new StringBuilder("Active Alarm(s): ");
+        for (AlarmMember alarm : response.getAlarmsList()) {
+            text.append(
+                    switch (alarm.getAlarm()) {
+                        case NOSPACE -> "NOSPACE ";
+                        case CORRUPT -> "CORRUPT ";
+                        case NONE, UNRECOGNIZED -> "UNKNOWN ";
+                    });
+        }
+        return text.toString();
+    }
+
+    // ---- status
+
+    private static void status(Invocation invocation) {
+        CommandContext context = CommandContext.create(invocation);
+        List<EndpointResults.Status> results = new ArrayList<>();
+        boolean failed = false;
+        for (String endpoint : endpoints(context)) {
+            try (EtcdctlClient member = context.connectToMember(endpoint)) {
+                results.add(new EndpointResults.Status(endpoint, status(member)));
+            } catch (RpcException e) {
+                failed = true;
+                context.terminal()
+                        .printlnErr(
+                                "Failed to get the status of endpoint "
+                                        + endpoint
+                                        + " ("
+                                        + e.getMessage()
+                                        + ")");
+            }
+        }
+        context.printer().status(results);
+        if (failed) throw ExitException.silently(ExitException.ERROR);
+    }
+
+    public static StatusResponse status(EtcdctlClient member) {
+        return member.read(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+    }
+
+    // ---- hash
+
+    private static void hashKv(Invocation invocation) {
+        CommandContext context = CommandContext.create(invocation);
+        HashKVRequest request =
+                HashKVRequest.newBuilder().setRevision(invocation.flags().getLong("rev")).build();
+        List<EndpointResults.HashKv> results = new ArrayList<>();
+        String failure = "";
+        for (String endpoint : endpoints(context)) {
+            try (EtcdctlClient member = context.connectToMember(endpoint)) {
+                results.add(
+                        new EndpointResults.HashKv(
+                                endpoint, member.read(MaintenanceGrpc.getHashKVMethod(), request)));
+            } catch (RpcException e) {
+                failure = e.getMessage();
+                context.terminal()
+                        .printlnErr(
+                                "Failed to get the hash of endpoint "
+                                        + endpoint
+                                        + " ("
+                                        + failure
+                                        + ")");
+            }
+        }
+        context.printer().hashKv(results);
+        if (!failure.isEmpty()) throw new ExitException(ExitException.ERROR, failure);
+    }
+
+    // ---- defragmentation
+
+    private static void defrag(Invocation invocation) {
+        CommandContext context = CommandContext.create(invocation);
+        boolean failed = false;
+        for (String endpoint : endpoints(context)) {
+            long start = System.nanoTime();
+            try (EtcdctlClient member = context.connectToMember(endpoint)) {
+                member.write(
+                        MaintenanceGrpc.getDefragmentMethod(),
+                        DefragmentRequest.getDefaultInstance());
+                context.terminal()
+                        .println(
+                                "Finished defragmenting etcd member["
+                                        + endpoint
+                                        + "]. took "
+                                        + elapsedSince(start));
+            } catch (RpcException e) {
+                failed = true;
+                context.terminal()
+                        .printlnErr(
+                                "Failed to defragment etcd member["
+                                        + endpoint
+                                        + "]. took "
+                                        + elapsedSince(start)
+                                        + ". ("
+                                        + e.getMessage()
+                                        + ")");
+            }
+        }
+        if (failed) throw ExitException.silently(ExitException.ERROR);
+    }
+
+    private static String elapsedSince(long startNanos) {
+        return GoFormat.formatDuration(Duration.ofNanos(System.nanoTime() - startNanos));
+    }
+}

@@ -1,0 +1,53 @@
+package io.quorate.etcdctl.command.cluster;
+
+import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.MoveLeaderRequest;
+import io.quorate.api.proto.StatusResponse;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.etcdctl.connection.CommandContext;
+import io.quorate.etcdctl.connection.EtcdctlClient;
+
+/** {@code move-leader}: the leader must be among the endpoints (CT-48). */
+public final class MoveLeaderCommand {
+    private MoveLeaderCommand() {}
+
+    public static Command command() {
+        return Command.leaf(
+                "move-leader <transferee-member-id>",
+                "Transfers leadership to another etcd cluster member.",
+                MoveLeaderCommand::run);
+    }
+
+    private static void run(Invocation invocation) {
+        if (invocation.arguments().size() != 1) {
+            throw ExitException.badArguments("move-leader command needs 1 argument");
+        }
+        long target;
+        try {
+            target = GoFormat.parseUint(invocation.arguments().getFirst(), 16);
+        } catch (InvalidValueException e) {
+            throw ExitException.badArguments(e.getMessage());
+        }
+        CommandContext context = CommandContext.create(invocation);
+        for (String endpoint : context.endpoints()) {
+            try (EtcdctlClient member = context.connectToMember(endpoint)) {
+                StatusResponse status = EndpointCommands.status(member);
+                if (status.getHeader().getMemberId() != status.getLeader()) continue;
+                MoveLeaderRequest request =
+                        MoveLeaderRequest.newBuilder().setTargetID(target).build();
+                context.printer()
+                        .moveLeader(
+                                status.getLeader(),
+                                target,
+                                member.write(MaintenanceGrpc.getMoveLeaderMethod(), request));
+                return;
+            }
+        }
+        throw ExitException.badArguments(
+                "no leader endpoint given at [" + String.join(" ", context.endpoints()) + "]");
+    }
+}

@@ -1,0 +1,260 @@
+package io.quorate.etcdctl.command.cluster;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.client.ResponseStream;
+import io.quorate.api.common.ByteSizes;
+import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.DurableFiles;
+import io.quorate.api.common.GoFormat;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.SnapshotRequest;
+import io.quorate.api.proto.SnapshotResponse;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.LogLine;
+import io.quorate.etcdctl.connection.CommandContext;
+import io.quorate.etcdctl.connection.EtcdctlClient;
+import io.quorate.etcdctl.connection.RpcException;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * {@code snapshot save}: a member's store as one file (CT-44). It is written beside its place under
+ * the name {@code FILE.part}, checked against its SHA-256, forced to disk and only then renamed.
+ */
+public final class SnapshotCommand {
+    private static final String EXAMPLE =
+            """
+            # Save snapshot to a given file
+            etcdctl snapshot save /backup/etcd-snapshot.db
+
+            # Get snapshot from given address and save it to file
+            etcdctl snapshot save --endpoints=127.0.0.1:3000 /backup/etcd-snapshot.db
+
+            # Get snapshot from given address with certificates
+            etcdctl --endpoints=https://127.0.0.1:2379 --cacert=/etc/etcd/ca.crt --cert=/etc/etcd/etcd.crt --key=/etc/etcd/etcd.key snapshot save /backup/etcd-snapshot.db
+
+            # Get snapshot with certain user and password
+            etcdctl --user=root --password=password123 snapshot save /backup/etcd-snapshot.db
+
+            # Get snapshot from given address with timeout
+            etcdctl --endpoints=https://127.0.0.1:2379 --dial-timeout=20s snapshot save /backup/etcd-snapshot.db
+
+            # Save snapshot with desirable time format
+            etcdctl snapshot save /mnt/backup/etcd/backup_$(date +%Y%m%d_%H%M%S).db
+            """
+                    .indent(2)
+                    .stripTrailing();
+
+    private static final int HASH_BYTES = 32;
+
+    /** A store is a whole number of these; what is more must be the hash. */
+    private static final int BLOCK_BYTES = 512;
+
+    private final CommandContext context;
+    private final Path file;
+    private final Path partFile;
+    private final MessageDigest digest;
+    private ByteString tail = ByteString.EMPTY;
+    private long size;
+    private String version = "";
+
+    private SnapshotCommand(CommandContext context, String name) {
+        this.context = context;
+        this.file = Path.of(ByteStrings.decodeUtf8(name));
+        this.partFile = Path.of(ByteStrings.decodeUtf8(name) + ".part");
+        try {
+            this.digest = MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new AssertionError("every Java platform has SHA-256", e);
+        }
+    }
+
+    public static Command command() {
+        return Command.parent(
+                        "snapshot <subcommand>",
+                        "Manages etcd node snapshots",
+                        "",
+                        Command.leaf(
+                                        "save <filename>",
+                                        "Stores an etcd node backend snapshot to a given file",
+                                        SnapshotCommand::run)
+                                .withExample(EXAMPLE))
+                .withExample(EXAMPLE);
+    }
+
+    private static void run(Invocation invocation) {
+        if (invocation.arguments().size() != 1) {
+            throw ExitException.badArguments("snapshot save expects one argument <filename>");
+        }
+        String name = invocation.arguments().getFirst();
+        CommandContext context = CommandContext.create(invocation);
+        if (context.endpoints().size() != 1) {
+            throw failure(
+                    "snapshot must be requested to one selected node, not multiple ["
+                            + String.join(" ", context.endpoints())
+                            + "]");
+        }
+        SnapshotCommand command = new SnapshotCommand(context, name);
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            command.save(cluster);
+        } catch (RpcException e) {
+            throw failure(e.getMessage());
+        }
+        invocation.terminal().println("Snapshot saved at " + name);
+        if (!command.version.isEmpty()) {
+            invocation
+                    .terminal()
+                    .println("Server version " + ByteStrings.encodeUtf8(command.version));
+        }
+    }
+
+    private static ExitException failure(String reason) {
+        return new ExitException(ExitException.INTERRUPTED, reason);
+    }
+
+    private LogLine log(String message) {
+        return new LogLine("info", Instant.now(), "", "snapshot/SnapshotCommand.java", message);
+    }
+
+    private static LogLine clientLog(String message) {
+        return new LogLine(
+                "info", Instant.now(), "client", "snapshot/SnapshotCommand.java", message);
+    }
+
+    private void print(LogLine line) {
+        context.terminal().printlnErr(line.toString());
+    }
+
+    private void save(EtcdctlClient cluster) {
+        try {
+            download(cluster);
+            DurableFiles.publish(partFile, file);
+        } catch (IOException e) {
+            throw failure("could not write snapshot: " + ByteStrings.encodeUtf8(String.valueOf(e)));
+        } finally {
+            deletePartFile();
+        }
+        print(log("saved").with("path", ByteStrings.encodeUtf8(file.toString())));
+    }
+
+    private void deletePartFile() {
+        try {
+            Files.deleteIfExists(partFile);
+        } catch (IOException e) {
+            print(
+                    new LogLine(
+                                    "error",
+                                    Instant.now(),
+                                    "",
+                                    "snapshot/SnapshotCommand.java",
+                                    "Failed to cleanup .part file")
+                            .with("error", ByteStrings.encodeUtf8(String.valueOf(e))));
+        }
+    }
+
+    private void download(EtcdctlClient cluster) throws IOException {
+        // Without a timeout of its own a snapshot takes the time it takes.
+        Duration timeout =
+                context.flags().isSet("command-timeout") ? context.timeout() : Duration.ZERO;
+        try (FileChannel channel = open()) {
+            print(
+                    log("created temporary db file")
+                            .with("path", ByteStrings.encodeUtf8(partFile.toString())));
+            long start = System.nanoTime();
+            try (ResponseStream<SnapshotResponse> chunks =
+                    cluster.stream(
+                            MaintenanceGrpc.getSnapshotMethod(),
+                            SnapshotRequest.getDefaultInstance(),
+                            timeout)) {
+                print(clientLog("opened snapshot stream; downloading"));
+                copy(cluster, chunks, channel);
+            }
+            verifyChecksum();
+            print(
+                    log("fetched snapshot")
+                            .with("endpoint", context.endpoints().getFirst())
+                            .with("size", ByteSizes.format(size))
+                            .with(
+                                    "took",
+                                    GoFormat.formatDuration(
+                                            Duration.ofNanos(System.nanoTime() - start)))
+                            .with("etcd-version", ByteStrings.encodeUtf8(version)));
+        }
+    }
+
+    private FileChannel open() {
+        var ownerOnly =
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+        try {
+            return FileChannel.open(
+                    partFile,
+                    Set.of(
+                            StandardOpenOption.WRITE,
+                            StandardOpenOption.CREATE,
+                            StandardOpenOption.TRUNCATE_EXISTING),
+                    ownerOnly);
+        } catch (IOException e) {
+            String name = ByteStrings.encodeUtf8(partFile.toString());
+            String reason =
+                    e instanceof NoSuchFileException
+                            ? "no such file or directory"
+                            : ByteStrings.encodeUtf8(String.valueOf(e.getMessage()));
+            throw failure("could not open " + name + " (open " + name + ": " + reason + ")");
+        }
+    }
+
+    private void copy(
+            EtcdctlClient cluster, ResponseStream<SnapshotResponse> chunks, FileChannel channel)
+            throws IOException {
+        Optional<SnapshotResponse> chunk = cluster.next(chunks);
+        chunk.ifPresent(first -> version = first.getVersion());
+        print(log("fetching snapshot").with("endpoint", context.endpoints().getFirst()));
+        for (; chunk.isPresent(); chunk = cluster.next(chunks)) {
+            ByteString blob = chunk.get().getBlob();
+            for (ByteBuffer buffer : blob.asReadOnlyByteBufferList()) {
+                while (buffer.hasRemaining()) channel.write(buffer);
+            }
+            size += blob.size();
+            digest(blob);
+        }
+        print(clientLog("completed snapshot read; closing"));
+    }
+
+    /** The last bytes so far may be the hash: they stay out of the digest. */
+    private void digest(ByteString blob) {
+        ByteString pending = tail.concat(blob);
+        int hashable = Math.max(0, pending.size() - HASH_BYTES);
+        for (ByteBuffer buffer : pending.substring(0, hashable).asReadOnlyByteBufferList()) {
+            digest.update(buffer);
+        }
+        tail = ByteString.copyFrom(pending.substring(hashable).toByteArray());
+    }
+
+    private void verifyChecksum() {
+        if (size % BLOCK_BYTES != HASH_BYTES) {
+            throw failure("sha256 checksum not found [bytes: " + size + "]");
+        }
+        if (!MessageDigest.isEqual(digest.digest(), tail.toByteArray())) {
+            throw failure(
+                    "the snapshot of "
+                            + size
+                            + " bytes does not match its sha256 checksum; save it again");
+        }
+    }
+}

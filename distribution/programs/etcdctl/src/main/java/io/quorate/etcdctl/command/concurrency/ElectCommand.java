@@ -1,0 +1,193 @@
+package io.quorate.etcdctl.command.concurrency;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.client.Watch;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.api.proto.ResponseHeader;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.api.proto.mvcc.Event;
+import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.etcdctl.connection.CommandContext;
+import io.quorate.etcdctl.connection.EtcdctlClient;
+import io.quorate.etcdctl.util.KeyRanges;
+import io.quorate.etcdctl.util.Signals;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** {@code elect}: stands for election, or observes one (CT-51). */
+public final class ElectCommand {
+    private static final int TTL_SECONDS = 60;
+
+    private ElectCommand() {}
+
+    public static Command command() {
+        return Command.leaf(
+                "elect <election-name> [proposal]",
+                "Observes and participates in leader election",
+                ElectCommand::run,
+                Flag.bool("listen", "observation mode").withShorthand("l"));
+    }
+
+    private static void run(Invocation invocation) {
+        int argumentCount = invocation.arguments().size();
+        if (argumentCount != 1 && argumentCount != 2) {
+            throw ExitException.badArguments(
+                    "elect takes one election name argument and an optional proposal argument");
+        }
+        boolean listen = invocation.flags().getBoolean("listen");
+        CommandContext context = CommandContext.create(invocation);
+        if (argumentCount == 1 && !listen) {
+            throw ExitException.badArguments("no proposal argument but -l not set");
+        }
+        if (argumentCount == 2 && listen) {
+            throw ExitException.badArguments("proposal given but -l is set");
+        }
+        String name = invocation.arguments().getFirst();
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            if (listen) new Observer(context, cluster, name).run();
+            else campaign(context, cluster, name, invocation.arguments().get(1));
+        }
+    }
+
+    private static void campaign(
+            CommandContext context, EtcdctlClient cluster, String name, String proposal) {
+        CompletableFuture<Void> signal = new CompletableFuture<>();
+        LockContender contender = LockContender.create(cluster, name, TTL_SECONDS);
+        Signals.onTermination(() -> {
+            contender.cancel();
+            signal.complete(null);
+        });
+        if (contender.acquire(KeyRanges.toBytes(proposal)).isEmpty()) {
+            contender.resign();
+            throw new ExitException(ExitException.ERROR, "context canceled");
+        }
+        context.printer().get(contender.get());
+        context.terminal().flush();
+        CompletableFuture<Void> lost = contender.leaseLost().exceptionally(failure -> null);
+        CompletableFuture.anyOf(signal, lost).join();
+        if (!signal.isDone()) {
+            throw new ExitException(ExitException.ERROR, "elect: session expired");
+        }
+        contender.resign();
+    }
+
+    /** Prints each leader, and each of its proposals, until it is interrupted. */
+    private static final class Observer {
+        private final CommandContext context;
+        private final EtcdctlClient cluster;
+        private final ByteString prefix;
+        private Optional<Watch> activeWatch = Optional.empty();
+        private boolean stopped;
+
+        Observer(CommandContext context, EtcdctlClient cluster, String name) {
+            this.context = context;
+            this.cluster = cluster;
+            this.prefix = KeyRanges.toBytes(name + "/");
+        }
+
+        void run() {
+            Signals.onTermination(this::stop);
+            while (!isStopped()) {
+                Optional<RangeResponse> leader = leader();
+                if (leader.isPresent()) follow(leader.get());
+            }
+        }
+
+        private synchronized void stop() {
+            stopped = true;
+            activeWatch.ifPresent(Watch::close);
+        }
+
+        private synchronized boolean isStopped() {
+            return stopped;
+        }
+
+        /** The leader now, or the first that comes; empty at the end. */
+        private Optional<RangeResponse> leader() {
+            RangeRequest oldest =
+                    RangeRequest.newBuilder()
+                            .setKey(prefix)
+                            .setRangeEnd(KeyRanges.prefixEnd(prefix))
+                            .setSortTarget(RangeRequest.SortTarget.CREATE)
+                            .setSortOrder(RangeRequest.SortOrder.ASCEND)
+                            .setLimit(1)
+                            .build();
+            RangeResponse current = cluster.read(KVGrpc.getRangeMethod(), oldest);
+            if (current.getKvsCount() > 0) {
+                return Optional.of(leader(current.getHeader(), current.getKvs(0)));
+            }
+            WatchCreateRequest anyCandidate =
+                    WatchCreateRequest.newBuilder()
+                            .setKey(prefix)
+                            .setRangeEnd(oldest.getRangeEnd())
+                            .setStartRevision(current.getHeader().getRevision())
+                            .build();
+            try (Watch watch = watch(anyCandidate)) {
+                for (Optional<WatchResponse> response = watch.next();
+                        response.isPresent();
+                        response = watch.next()) {
+                    for (Event event : response.get().getEventsList()) {
+                        if (event.getType() == Event.EventType.PUT) {
+                            return Optional.of(leader(response.get().getHeader(), event.getKv()));
+                        }
+                    }
+                }
+            }
+            return Optional.empty();
+        }
+
+        private static RangeResponse leader(ResponseHeader header, KeyValue kv) {
+            return RangeResponse.newBuilder()
+                    .setHeader(header.toBuilder().setRevision(kv.getModRevision()))
+                    .addKvs(kv)
+                    .build();
+        }
+
+        private Watch watch(WatchCreateRequest request) {
+            Watch watch = cluster.client().watch(request);
+            synchronized (this) {
+                activeWatch = Optional.of(watch);
+                if (stopped) watch.close();
+            }
+            return watch;
+        }
+
+        /** Prints what the leader proposes until its key is gone. */
+        private void follow(RangeResponse leader) {
+            print(leader);
+            WatchCreateRequest changes =
+                    WatchCreateRequest.newBuilder()
+                            .setKey(leader.getKvs(0).getKey())
+                            .setStartRevision(leader.getHeader().getRevision() + 1)
+                            .build();
+            try (Watch watch = watch(changes)) {
+                for (Optional<WatchResponse> response = watch.next();
+                        response.isPresent();
+                        response = watch.next()) {
+                    for (Event event : response.get().getEventsList()) {
+                        if (event.getType() == Event.EventType.DELETE) return;
+                        print(
+                                RangeResponse.newBuilder()
+                                        .setHeader(response.get().getHeader())
+                                        .addKvs(event.getKv())
+                                        .build());
+                    }
+                }
+            }
+        }
+
+        private void print(RangeResponse leader) {
+            context.printer().get(leader);
+            context.terminal().flush();
+        }
+    }
+}

@@ -1,0 +1,114 @@
+package io.quorate.etcdctl.command.concurrency;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagType;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.LogLine;
+import io.quorate.etcdctl.connection.CommandContext;
+import io.quorate.etcdctl.connection.EtcdctlClient;
+import io.quorate.etcdctl.util.ChildProcess;
+import io.quorate.etcdctl.util.ChildProcess.ExecException;
+import io.quorate.etcdctl.util.KeyRanges;
+import io.quorate.etcdctl.util.Signals;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** {@code lock}: holds a lock until it is interrupted, or while a command runs (CT-50). */
+public final class LockCommand {
+    private static final long DEFAULT_TTL_SECONDS = 60;
+
+    private LockCommand() {}
+
+    public static Command command() {
+        return Command.leaf(
+                "lock <lockname> [exec-command arg1 arg2 ...]",
+                "Acquires a named lock",
+                LockCommand::run,
+                Flag.of("ttl", FlagType.INT, "10", "timeout for session"));
+    }
+
+    /** As etcd's client, which keeps its default when it is given no time at all. */
+    private static long ttl(Invocation invocation, CommandContext context) {
+        long seconds = invocation.flags().getLong("ttl");
+        if (seconds > 0) return seconds;
+        context.terminal()
+                .printlnErr(
+                        new LogLine(
+                                        "warn",
+                                        Instant.now(),
+                                        CommandContext.LOGGER,
+                                        "client/LockCommand.java",
+                                        "WithTTL(): TTL should be > 0, preserving current TTL")
+                                .with("current-session-ttl", DEFAULT_TTL_SECONDS)
+                                .toString());
+        return DEFAULT_TTL_SECONDS;
+    }
+
+    private static void run(Invocation invocation) {
+        if (invocation.arguments().isEmpty()) {
+            throw ExitException.badArguments(
+                    "lock takes a lock name argument and an optional command to execute");
+        }
+        String name = invocation.arguments().getFirst();
+        List<String> command = invocation.arguments().subList(1, invocation.arguments().size());
+        CommandContext context = CommandContext.create(invocation);
+        CompletableFuture<Void> signal = new CompletableFuture<>();
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            LockContender contender = LockContender.create(cluster, name, ttl(invocation, context));
+            Signals.onTermination(() -> {
+                contender.cancel();
+                signal.complete(null);
+            });
+            Optional<Long> revision = contender.acquire(ByteString.EMPTY);
+            if (revision.isEmpty()) {
+                contender.release();
+                throw new ExitException(ExitException.ERROR, "context canceled");
+            }
+            if (command.isEmpty()) holdUntilSignal(context, contender, signal);
+            else runLocked(contender, revision.get(), command);
+        } catch (IllegalStateException expired) {
+            throw new ExitException(ExitException.ERROR, "mutex: " + expired.getMessage());
+        }
+    }
+
+    private static void holdUntilSignal(
+            CommandContext context, LockContender contender, CompletableFuture<Void> signal) {
+        RangeResponse key = contender.get();
+        if (key.getKvsCount() == 0) {
+            throw new ExitException(ExitException.ERROR, "lock lost on init");
+        }
+        context.printer().get(key);
+        context.terminal().flush();
+        CompletableFuture<Void> lost = contender.leaseLost().exceptionally(failure -> null);
+        CompletableFuture.anyOf(signal, lost).join();
+        if (!signal.isDone()) throw new ExitException(ExitException.ERROR, "session expired");
+        contender.release();
+    }
+
+    /** Runs the command under the lock and ends with its exit code. */
+    private static void runLocked(LockContender contender, long revision, List<String> command) {
+        Map<String, String> variables =
+                Map.of(
+                        "ETCD_LOCK_KEY",
+                        KeyRanges.toByteString(contender.key()),
+                        "ETCD_LOCK_REV",
+                        String.valueOf(revision));
+        try {
+            int code = ChildProcess.run(command, variables);
+            if (code != 0) throw new ExitException(code, "exit status " + code);
+        } catch (ExecException e) {
+            throw new ExitException(ExitException.ERROR, e.getMessage());
+        } finally {
+            contender.release();
+        }
+    }
+}

@@ -1,0 +1,142 @@
+package io.quorate.etcdctl.command.kv;
+
+import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.proto.Compare;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.etcdctl.util.KeyRanges;
+
+/**
+ * A transaction's condition in its text form (CT-24):
+ *
+ * <pre>
+ *   TARGET("KEY") OP "VALUE"        mod("key1") > "0"
+ *   TARGET  ver version c create m mod val value lease
+ *   OP      = != < >
+ * </pre>
+ *
+ * Values always stand in quotes; a lease is in hex.
+ */
+final class CompareParser {
+    private final String line;
+    private final String target;
+    private String remaining;
+    private String key = "";
+    private String operator = "";
+    private String value = "";
+
+    private CompareParser(String line, String target, String remaining) {
+        this.line = line;
+        this.target = target;
+        this.remaining = remaining;
+    }
+
+    /**
+     * Reads one line.
+     *
+     * @throws ExitException with code 3 for what is no condition
+     */
+    static Compare parse(String line) {
+        int parenthesis = line.indexOf('(');
+        if (parenthesis < 0) throw invalidInput("malformed comparison: " + line);
+        CompareParser parser =
+                new CompareParser(
+                        line, line.substring(0, parenthesis), line.substring(parenthesis + 1));
+        parser.tokenize();
+        return parser.compare();
+    }
+
+    private static ExitException invalidInput(String message) {
+        return new ExitException(ExitException.INVALID_INPUT, message);
+    }
+
+    private void tokenize() {
+        key = readQuoted();
+        if (!remaining.startsWith(") ")) throw malformed();
+        remaining = remaining.substring(1).stripLeading();
+        int space = remaining.indexOf(' ');
+        operator = space < 0 ? remaining : remaining.substring(0, space);
+        if (space < 0) throw malformed();
+        remaining = remaining.substring(space);
+        value = readQuoted();
+    }
+
+    private ExitException malformed() {
+        return invalidInput(
+                "malformed comparison: "
+                        + line
+                        + "; got "
+                        + target
+                        + "("
+                        + GoFormat.quote(key)
+                        + ") "
+                        + operator
+                        + " "
+                        + GoFormat.quote(value));
+    }
+
+    /** Takes a text in double or back quotes off the rest. */
+    private String readQuoted() {
+        remaining = remaining.stripLeading();
+        char quote = remaining.isEmpty() ? 0 : remaining.charAt(0);
+        if (quote != '"' && quote != '`') throw malformed();
+        int index = 1;
+        while (index < remaining.length() && remaining.charAt(index) != quote) {
+            index += quote == '"' && remaining.charAt(index) == '\\' ? 2 : 1;
+        }
+        if (index >= remaining.length()) throw malformed();
+        String text = remaining.substring(0, index + 1);
+        remaining = remaining.substring(index + 1);
+        try {
+            return GoFormat.unquote(text);
+        } catch (InvalidValueException e) {
+            throw malformed();
+        }
+    }
+
+    private Compare compare() {
+        Compare.Builder compare = Compare.newBuilder().setKey(KeyRanges.toBytes(key));
+        switch (target) {
+            case "ver", "version" ->
+                    compare.setTarget(Compare.CompareTarget.VERSION).setVersion(parseNumber(10));
+            case "c", "create" ->
+                    compare.setTarget(Compare.CompareTarget.CREATE)
+                            .setCreateRevision(parseNumber(10));
+            case "m", "mod" ->
+                    compare.setTarget(Compare.CompareTarget.MOD).setModRevision(parseNumber(10));
+            case "val", "value" ->
+                    compare.setTarget(Compare.CompareTarget.VALUE)
+                            .setValue(KeyRanges.toBytes(value));
+            case "lease" ->
+                    compare.setTarget(Compare.CompareTarget.LEASE).setLease(parseNumber(16));
+            default ->
+                    throw invalidInput(
+                            "malformed comparison: " + line + " (unknown target " + target + ")");
+        }
+        return compare.setResult(result()).build();
+    }
+
+    private long parseNumber(int radix) {
+        try {
+            return GoFormat.parseInt(value, radix);
+        } catch (InvalidValueException e) {
+            throw invalidInput("invalid txn compare request: " + line);
+        }
+    }
+
+    private Compare.CompareResult result() {
+        return switch (operator) {
+            case "=" -> Compare.CompareResult.EQUAL;
+            case "!=" -> Compare.CompareResult.NOT_EQUAL;
+            case "<" -> Compare.CompareResult.LESS;
+            case ">" -> Compare.CompareResult.GREATER;
+            default ->
+                    throw invalidInput(
+                            "malformed comparison: "
+                                    + line
+                                    + " (unknown operator "
+                                    + operator
+                                    + "; use =, !=, < or >)");
+        };
+    }
+}

@@ -1,0 +1,155 @@
+package io.quorate.etcdctl.command.kv;
+
+import io.quorate.api.client.ResponseStream;
+import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.proto.CompactionRequest;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.api.proto.RangeStreamResponse;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.etcdctl.connection.CommandContext;
+import io.quorate.etcdctl.connection.EtcdctlClient;
+
+import java.util.Optional;
+
+/** {@code get}, {@code put}, {@code del}, {@code compaction}. */
+public final class KvCommands {
+    private static final String PUT_DESCRIPTION =
+            """
+
+            Puts the given key into the store.
+
+            When <value> begins with '-', <value> is interpreted as a flag.
+            Insert '--' for workaround:
+
+            $ put <key> -- <value>
+            $ put -- <key> <value>
+
+            If <value> isn't given as a command line argument and '--ignore-value' is not specified,
+            this command tries to read the value from standard input.
+
+            If <lease> isn't given as a command line argument and '--ignore-lease' is not specified,
+            this command tries to read the value from standard input.
+
+            For example,
+            $ cat file | put <key>
+            will store the content of the file to <key>.
+            """;
+
+    private KvCommands() {}
+
+    public static Command get() {
+        return Command.leaf(
+                "get [options] <key> [range_end]",
+                "Gets the key or a range of keys",
+                KvCommands::get,
+                KvRequests.GET_FLAGS);
+    }
+
+    public static Command put() {
+        return Command.leaf(
+                        "put [options] <key> <value> (<value> can also be given from stdin)",
+                        "Puts the given key into the store",
+                        KvCommands::put,
+                        KvRequests.PUT_FLAGS)
+                .withDescription(PUT_DESCRIPTION);
+    }
+
+    public static Command delete() {
+        return Command.leaf(
+                "del [options] <key> [range_end]",
+                "Removes the specified key or range of keys [key, range_end)",
+                KvCommands::delete,
+                KvRequests.DELETE_FLAGS);
+    }
+
+    public static Command compaction() {
+        return Command.leaf(
+                "compaction [options] <revision>",
+                "Compacts the event history in etcd",
+                KvCommands::compact,
+                Flag.bool(
+                        "physical",
+                        "'true' to wait for compaction to physically remove all old revisions"));
+    }
+
+    private static void get(Invocation invocation) {
+        RangeRequest request = KvRequests.get(invocation.arguments(), invocation.flags());
+        CommandContext context = CommandContext.create(invocation);
+        RangeResponse response;
+        try (EtcdctlClient cluster = context.connect()) {
+            response =
+                    invocation.flags().getBoolean("stream")
+                            ? readStreamed(cluster, context, request)
+                            : cluster.read(KVGrpc.getRangeMethod(), request);
+        }
+        if (request.getCountOnly() && !context.printer().isFields()) {
+            throw ExitException.badArguments("--count-only is only for `--write-out=fields`");
+        }
+        if (invocation.flags().getBoolean("print-value-only")) {
+            context.printer().getValuesOnly(response);
+        } else context.printer().get(response);
+    }
+
+    /** Puts the parts of a streamed range together. */
+    private static RangeResponse readStreamed(
+            EtcdctlClient cluster, CommandContext context, RangeRequest request) {
+        RangeResponse.Builder merged = RangeResponse.newBuilder();
+        try (ResponseStream<RangeStreamResponse> chunks =
+                cluster.stream(KVGrpc.getRangeStreamMethod(), request, context.timeout())) {
+            for (Optional<RangeStreamResponse> chunk = cluster.next(chunks);
+                    chunk.isPresent();
+                    chunk = cluster.next(chunks)) {
+                merged.mergeFrom(chunk.get().getRangeResponse());
+            }
+        }
+        return merged.build();
+    }
+
+    private static void put(Invocation invocation) {
+        PutRequest request =
+                KvRequests.put(invocation.arguments(), invocation.flags(), invocation.terminal());
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connect()) {
+            context.printer().put(cluster.write(KVGrpc.getPutMethod(), request));
+        }
+    }
+
+    private static void delete(Invocation invocation) {
+        DeleteRangeRequest request =
+                KvRequests.delete(
+                        invocation.arguments(), invocation.flags(), invocation.terminal());
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connect()) {
+            context.printer().delete(cluster.write(KVGrpc.getDeleteRangeMethod(), request));
+        }
+    }
+
+    private static void compact(Invocation invocation) {
+        if (invocation.arguments().size() != 1) {
+            throw ExitException.badArguments("compaction command needs 1 argument");
+        }
+        long revision;
+        try {
+            revision = GoFormat.parseInt(invocation.arguments().getFirst(), 10);
+        } catch (InvalidValueException e) {
+            throw new ExitException(ExitException.ERROR, e.getMessage());
+        }
+        CompactionRequest request =
+                CompactionRequest.newBuilder()
+                        .setRevision(revision)
+                        .setPhysical(invocation.flags().getBoolean("physical"))
+                        .build();
+        try (EtcdctlClient cluster = CommandContext.create(invocation).connect()) {
+            cluster.write(KVGrpc.getCompactMethod(), request);
+        }
+        invocation.terminal().println("compacted revision " + revision);
+    }
+}

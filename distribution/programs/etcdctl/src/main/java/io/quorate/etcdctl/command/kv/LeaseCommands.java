@@ -1,0 +1,171 @@
+package io.quorate.etcdctl.command.kv;
+
+import io.grpc.Status;
+import io.quorate.api.client.BidiStream;
+import io.quorate.api.client.LeaseKeepAlive;
+import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.proto.LeaseGrantRequest;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.LeaseKeepAliveRequest;
+import io.quorate.api.proto.LeaseKeepAliveResponse;
+import io.quorate.api.proto.LeaseLeasesRequest;
+import io.quorate.api.proto.LeaseRevokeRequest;
+import io.quorate.api.proto.LeaseTimeToLiveRequest;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.etcdctl.connection.CommandContext;
+import io.quorate.etcdctl.connection.EtcdctlClient;
+import io.quorate.etcdctl.connection.RpcException;
+
+/** {@code lease …} (CT-32 to CT-36). */
+public final class LeaseCommands {
+    private LeaseCommands() {}
+
+    public static Command command() {
+        return Command.parent(
+                "lease <subcommand>",
+                "Lease related commands. Use `etcdctl lease --help` to see subcommands",
+                "Lease related commands",
+                Command.leaf("grant <ttl>", "Creates leases", LeaseCommands::grant),
+                Command.leaf("revoke <leaseID>", "Revokes leases", LeaseCommands::revoke),
+                Command.leaf(
+                        "timetolive <leaseID> [options]",
+                        "Get lease information",
+                        LeaseCommands::timeToLive,
+                        Flag.bool("keys", "Get keys attached to this lease")),
+                Command.leaf("list", "List all active leases", LeaseCommands::list),
+                Command.leaf(
+                        "keep-alive [options] <leaseID>",
+                        "Keeps leases alive (renew)",
+                        LeaseCommands::keepAlive,
+                        Flag.bool(
+                                "once",
+                                "Resets the keep-alive time to its original value and"
+                                        + " cobrautl.Exits immediately")));
+    }
+
+    private static String singleArgument(Invocation invocation, String errorMessage) {
+        if (invocation.arguments().size() != 1) throw ExitException.badArguments(errorMessage);
+        return invocation.arguments().getFirst();
+    }
+
+    private static long parseId(String text) {
+        try {
+            return GoFormat.parseInt(text, 16);
+        } catch (InvalidValueException e) {
+            throw ExitException.badArguments(
+                    "bad lease ID arg (" + e.getMessage() + "), expecting ID in Hex");
+        }
+    }
+
+    private static void grant(Invocation invocation) {
+        String text = singleArgument(invocation, "lease grant command needs TTL argument");
+        long ttl;
+        try {
+            ttl = GoFormat.parseInt(text, 10);
+        } catch (InvalidValueException e) {
+            throw ExitException.badArguments("bad TTL (" + e.getMessage() + ")");
+        }
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connect()) {
+            LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setTTL(ttl).build();
+            context.printer().grant(cluster.write(LeaseGrpc.getLeaseGrantMethod(), request));
+        } catch (RpcException e) {
+            throw new ExitException(
+                    ExitException.ERROR, "failed to grant lease (" + e.getMessage() + ")");
+        }
+    }
+
+    private static void revoke(Invocation invocation) {
+        long id = parseId(singleArgument(invocation, "lease revoke command needs 1 argument"));
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connect()) {
+            LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
+            context.printer().revoke(id, cluster.write(LeaseGrpc.getLeaseRevokeMethod(), request));
+        } catch (RpcException e) {
+            throw new ExitException(
+                    ExitException.ERROR, "failed to revoke lease (" + e.getMessage() + ")");
+        }
+    }
+
+    private static void timeToLive(Invocation invocation) {
+        String text =
+                singleArgument(invocation, "lease timetolive command needs lease ID as argument");
+        CommandContext context = CommandContext.create(invocation);
+        boolean keys = invocation.flags().getBoolean("keys");
+        LeaseTimeToLiveRequest request =
+                LeaseTimeToLiveRequest.newBuilder().setID(parseId(text)).setKeys(keys).build();
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            context.printer()
+                    .timeToLive(cluster.read(LeaseGrpc.getLeaseTimeToLiveMethod(), request), keys);
+        } catch (RpcException e) {
+            throw new ExitException(ExitException.BAD_CONNECTION, e.getMessage());
+        }
+    }
+
+    private static void list(Invocation invocation) {
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            context.printer()
+                    .leases(
+                            cluster.read(
+                                    LeaseGrpc.getLeaseLeasesMethod(),
+                                    LeaseLeasesRequest.getDefaultInstance()));
+        } catch (RpcException e) {
+            throw new ExitException(ExitException.BAD_CONNECTION, e.getMessage());
+        }
+    }
+
+    private static void keepAlive(Invocation invocation) {
+        long id =
+                parseId(
+                        singleArgument(
+                                invocation, "lease keep-alive command needs lease ID as argument"));
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            if (invocation.flags().getBoolean("once")) keepAliveOnce(context, cluster, id);
+            else keepAliveUntilExpired(context, cluster, id);
+        } catch (RpcException e) {
+            throw new ExitException(ExitException.BAD_CONNECTION, e.getMessage());
+        }
+    }
+
+    private static void keepAliveOnce(CommandContext context, EtcdctlClient cluster, long id) {
+        LeaseKeepAliveRequest request = LeaseKeepAliveRequest.newBuilder().setID(id).build();
+        try (BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream =
+                cluster.open(LeaseGrpc.getLeaseKeepAliveMethod())) {
+            stream.send(request);
+            LeaseKeepAliveResponse response =
+                    cluster.next(stream)
+                            .orElseThrow(() ->
+                                    new RpcException(Status.UNAVAILABLE.withDescription("EOF")));
+            if (response.getTTL() <= 0) {
+                throw new ExitException(
+                        ExitException.BAD_CONNECTION, "etcdserver: requested lease not found");
+            }
+            context.printer().keepAlive(response);
+        }
+    }
+
+    /** Renews at each third of the time to live until the lease is gone. */
+    private static void keepAliveUntilExpired(
+            CommandContext context, EtcdctlClient cluster, long id) {
+        LeaseKeepAlive keepAlive =
+                cluster.client()
+                        .leases()
+                        .keepAlive(
+                                id,
+                                response -> {
+                                    context.printer().keepAlive(response);
+                                    context.terminal().flush();
+                                });
+        // However it ends, the lease can no longer be counted on.
+        keepAlive.completion().exceptionally(failure -> null).join();
+        if (context.printer().isSimple()) {
+            context.terminal().println("lease " + GoFormat.hex16(id) + " expired or revoked.");
+        }
+    }
+}

@@ -1,0 +1,192 @@
+package io.quorate.etcdctl.command.kv;
+
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.Program;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.Terminal;
+import io.quorate.etcdctl.connection.CommandContext;
+import io.quorate.etcdctl.connection.EtcdctlClient;
+import io.quorate.etcdctl.util.LineSplitter;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * {@code txn}: reads conditions, requests for when they hold, and requests for when not; an empty
+ * line ends each part (CT-23 to CT-25).
+ */
+public final class TxnCommand {
+    private static final String DESCRIPTION =
+            """
+            Txn reads multiple etcd requests from standard input and applies them as a single atomic transaction.
+
+            A transaction consists of three components:
+            1) a list of conditions,
+            2) a list of requests to apply if all the conditions are true,
+            3) a list of requests to apply if any condition is false.
+
+            Example interactive stdin usage:
+
+            ---
+            etcdctl txn -i
+            # compares:
+            mod("key1") > "0"
+
+            # success requests (get, put, delete):
+            put key1 "overwrote-key1"
+
+            # failure requests (get, put, delete):
+            put key1 "created-key1"
+            put key2 "some extra key"
+            ---
+
+            Refer to https://github.com/etcd-io/etcd/blob/main/etcdctl/README.md#txn-options.\
+            """;
+
+    private final Terminal terminal;
+    private final boolean interactive;
+
+    /** Where the line that is read just now leaves its request. */
+    private Optional<RequestOp> parsedRequest = Optional.empty();
+
+    TxnCommand(Terminal terminal, boolean interactive) {
+        this.terminal = terminal;
+        this.interactive = interactive;
+    }
+
+    public static Command command() {
+        return Command.leaf(
+                        "txn [options]",
+                        "Txn processes all the requests in one transaction",
+                        TxnCommand::run,
+                        Flag.bool("interactive", "Input transaction in interactive mode")
+                                .withShorthand("i"))
+                .withDescription(DESCRIPTION);
+    }
+
+    private static void run(Invocation invocation) {
+        if (!invocation.arguments().isEmpty()) {
+            throw ExitException.badArguments("txn command does not accept argument");
+        }
+        CommandContext context = CommandContext.create(invocation);
+        TxnRequest request =
+                new TxnCommand(invocation.terminal(), invocation.flags().getBoolean("interactive"))
+                        .readRequest();
+        try (EtcdctlClient cluster = context.connectWithoutTimeout()) {
+            boolean readOnly = isReadOnly(request);
+            context.printer()
+                    .txn(
+                            readOnly
+                                    ? cluster.read(KVGrpc.getTxnMethod(), request)
+                                    : cluster.write(KVGrpc.getTxnMethod(), request));
+        }
+    }
+
+    private static boolean isReadOnly(TxnRequest request) {
+        List<RequestOp> operations = new ArrayList<>(request.getSuccessList());
+        operations.addAll(request.getFailureList());
+        return operations.stream().allMatch(RequestOp::hasRequestRange);
+    }
+
+    TxnRequest readRequest() {
+        TxnRequest.Builder request = TxnRequest.newBuilder();
+        prompt("compares:");
+        for (String line = readLine(); !line.isEmpty(); line = readLine()) {
+            request.addCompare(CompareParser.parse(line));
+        }
+        Program parser = requestParser();
+        prompt("success requests (get, put, del):");
+        for (String line = readLine(); !line.isEmpty(); line = readLine()) {
+            request.addSuccess(parseRequest(parser, line));
+        }
+        prompt("failure requests (get, put, del):");
+        for (String line = readLine(); !line.isEmpty(); line = readLine()) {
+            request.addFailure(parseRequest(parser, line));
+        }
+        return request.build();
+    }
+
+    private void prompt(String text) {
+        if (!interactive) return;
+        terminal.println(text);
+        terminal.flush();
+    }
+
+    private String readLine() {
+        try {
+            return terminal.readLine()
+                    .orElseThrow(() -> new ExitException(ExitException.INVALID_INPUT, "EOF"))
+                    .strip();
+        } catch (IOException e) {
+            throw new ExitException(ExitException.INVALID_INPUT, String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** The commands of a transaction: they leave a request instead of making a call. */
+    private Program requestParser() {
+        Command put =
+                Command.leaf(
+                        KvCommands.put().use(),
+                        "",
+                        invocation ->
+                                capture(
+                                        RequestOp.newBuilder()
+                                                .setRequestPut(
+                                                        KvRequests.put(
+                                                                invocation.arguments(),
+                                                                invocation.flags(),
+                                                                terminal))),
+                        KvRequests.PUT_FLAGS);
+        Command get =
+                Command.leaf(
+                        KvCommands.get().use(),
+                        "",
+                        invocation ->
+                                capture(
+                                        RequestOp.newBuilder()
+                                                .setRequestRange(
+                                                        KvRequests.get(
+                                                                invocation.arguments(),
+                                                                invocation.flags()))),
+                        KvRequests.GET_FLAGS);
+        Command delete =
+                Command.leaf(
+                        KvCommands.delete().use(),
+                        "",
+                        invocation ->
+                                capture(
+                                        RequestOp.newBuilder()
+                                                .setRequestDeleteRange(
+                                                        KvRequests.delete(
+                                                                invocation.arguments(),
+                                                                invocation.flags(),
+                                                                terminal))),
+                        KvRequests.DELETE_FLAGS);
+        return new Program(
+                Command.parent("", "", "", put, get, delete), List.of(), "", terminal, Map.of());
+    }
+
+    private void capture(RequestOp.Builder request) {
+        parsedRequest = Optional.of(request.build());
+    }
+
+    private RequestOp parseRequest(Program parser, String line) {
+        List<String> args = LineSplitter.split(line);
+        if (args.size() < 2) {
+            throw new ExitException(
+                    ExitException.INVALID_INPUT, "invalid txn compare request: " + line);
+        }
+        parsedRequest = Optional.empty();
+        parser.runNested(args);
+        return parsedRequest.orElseThrow(() ->
+                new ExitException(ExitException.INVALID_INPUT, "invalid txn request: " + line));
+    }
+}

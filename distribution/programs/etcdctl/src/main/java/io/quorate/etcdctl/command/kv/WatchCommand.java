@@ -1,0 +1,257 @@
+package io.quorate.etcdctl.command.kv;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Watch;
+import io.quorate.api.client.WatchCanceledException;
+import io.quorate.api.common.GoFormat;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.api.proto.mvcc.Event;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.flag.UsageException;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.etcdctl.command.kv.WatchSpec.InvalidWatchException;
+import io.quorate.etcdctl.connection.CommandContext;
+import io.quorate.etcdctl.connection.EtcdctlClient;
+import io.quorate.etcdctl.connection.RpcException;
+import io.quorate.etcdctl.util.ChildProcess;
+import io.quorate.etcdctl.util.ChildProcess.ExecException;
+import io.quorate.etcdctl.util.KeyRanges;
+import io.quorate.etcdctl.util.LineSplitter;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** {@code watch}, with one watch or, interactively, with many (CT-27 to CT-31). */
+public final class WatchCommand {
+    private static final Flag[] FLAGS = {
+        Flag.bool("interactive", "Interactive mode").withShorthand("i"),
+        Flag.bool("prefix", "Watch on a prefix if prefix is set"),
+        Flag.integer("rev", "Revision to start watching"),
+        Flag.bool("prev-kv", "get the previous key-value pair before the event happens"),
+        Flag.bool("progress-notify", "get periodic watch progress notification from server")
+    };
+
+    private final CommandContext context;
+    private final EtcdctlClient cluster;
+    private final Map<String, String> environment;
+    private final List<Watch> watches = new CopyOnWriteArrayList<>();
+
+    private WatchCommand(
+            CommandContext context, EtcdctlClient cluster, Map<String, String> environment) {
+        this.context = context;
+        this.cluster = cluster;
+        this.environment = environment;
+    }
+
+    public static Command command() {
+        return Command.leaf(
+                "watch [options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]",
+                "Watches events stream on keys or prefixes",
+                WatchCommand::run,
+                FLAGS);
+    }
+
+    private static void run(Invocation invocation) {
+        String rangeEnd = invocation.environment().getOrDefault("ETCDCTL_WATCH_RANGE_END", "");
+        if (invocation.environment().getOrDefault("ETCDCTL_WATCH_KEY", "").isEmpty()
+                && !rangeEnd.isEmpty()) {
+            throw ExitException.badArguments(
+                    "ETCDCTL_WATCH_KEY is empty but got ETCDCTL_WATCH_RANGE_END="
+                            + GoFormat.quote(rangeEnd));
+        }
+        if (invocation.flags().getBoolean("interactive")) runInteractive(invocation);
+        else runSingle(invocation);
+    }
+
+    private static void runSingle(Invocation invocation) {
+        WatchSpec spec =
+                WatchSpec.parse(
+                        argsAfterCommand(invocation), invocation.flags(), invocation.environment());
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient cluster = context.connectForWatch()) {
+            new WatchCommand(context, cluster, invocation.environment())
+                    .print(spec, spec.request());
+        } catch (InvalidWatchException e) {
+            throw ExitException.badArguments(e.getMessage());
+        }
+        throw new ExitException(ExitException.INTERRUPTED, "watch is canceled by the server");
+    }
+
+    private static List<String> argsAfterCommand(Invocation invocation) {
+        int command = invocation.commandLine().indexOf("watch");
+        return invocation.commandLine().subList(command + 1, invocation.commandLine().size());
+    }
+
+    // ---- interactive
+
+    private static void runInteractive(Invocation invocation) {
+        CommandContext context = CommandContext.create(invocation);
+        // Not closed: the end of the input ends the process, and no watch needs to hear of it.
+        EtcdctlClient cluster = context.connectForWatch();
+        WatchCommand command = new WatchCommand(context, cluster, invocation.environment());
+        while (true) command.handleLine(readLine(invocation));
+    }
+
+    private static String readLine(Invocation invocation) {
+        try {
+            return invocation.terminal().readLine().orElseThrow(() -> badInput("EOF"));
+        } catch (IOException e) {
+            throw badInput(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static ExitException badInput(String reason) {
+        return new ExitException(
+                ExitException.INVALID_INPUT, "error reading watch request line: " + reason);
+    }
+
+    private void handleLine(String line) {
+        List<String> args = LineSplitter.split(line);
+        if (args.isEmpty()) {
+            context.terminal()
+                    .printlnErr("Invalid command: " + line + " (watch and progress supported)");
+            return;
+        }
+        switch (args.getFirst()) {
+            case "watch" -> handleWatchLine(line, args);
+            case "progress" -> watches.forEach(Watch::requestProgress);
+            default ->
+                    context.terminal()
+                            .printlnErr("Invalid command " + line + " (only support watch)");
+        }
+    }
+
+    private void handleWatchLine(String line, List<String> args) {
+        boolean keyInEnvironment = !environment.getOrDefault("ETCDCTL_WATCH_KEY", "").isEmpty();
+        if (args.size() < 2 && !keyInEnvironment) {
+            context.terminal()
+                    .printlnErr(
+                            "Invalid command " + line + " (command type or key is not provided)");
+            return;
+        }
+        List<String> watchArgs = args.subList(1, args.size());
+        try {
+            WatchSpec spec =
+                    WatchSpec.parse(
+                            watchArgs, FlagValues.parse(List.of(FLAGS), watchArgs), environment);
+            WatchCreateRequest request = spec.request();
+            // Made here, so that a progress request behind this line finds the watch.
+            Optional<Watch> opened = open(request);
+            opened.ifPresent(open -> Thread.ofVirtual().start(() -> printInBackground(spec, open)));
+        } catch (UsageException e) {
+            throw ExitException.badArguments(e.getMessage());
+        } catch (InvalidWatchException e) {
+            context.terminal().printlnErr("Invalid command " + line + " (" + e.getMessage() + ")");
+        }
+    }
+
+    private void printInBackground(WatchSpec spec, Watch watch) {
+        try {
+            print(spec, watch);
+        } catch (ExitException exit) {
+            // Of a watch beside the reader's thread, a failed command ends the whole tool.
+            context.terminal().flush();
+            Runtime.getRuntime().halt(exit.code());
+        }
+    }
+
+    // ---- printing
+
+    private void print(WatchSpec spec, WatchCreateRequest request) {
+        Optional<Watch> watch = open(request);
+        if (watch.isPresent()) print(spec, watch.get());
+    }
+
+    /** Empty when the server refused it, which is told. */
+    private Optional<Watch> open(WatchCreateRequest request) {
+        try {
+            Watch watch = cluster.client().watch(request);
+            watches.add(watch);
+            return Optional.of(watch);
+        } catch (WatchCanceledException e) {
+            printCanceled(e);
+        } catch (StatusRuntimeException e) {
+            printCanceled(new RpcException(e.getStatus()).getMessage());
+        }
+        return Optional.empty();
+    }
+
+    private void print(WatchSpec spec, Watch watch) {
+        try (watch) {
+            for (Optional<WatchResponse> response = watch.next();
+                    response.isPresent();
+                    response = watch.next()) {
+                print(spec, response.get());
+            }
+        } catch (WatchCanceledException e) {
+            printCanceled(e);
+        } catch (StatusRuntimeException e) {
+            printCanceled(new RpcException(e.getStatus()).getMessage());
+        } finally {
+            watches.remove(watch);
+        }
+    }
+
+    private void printCanceled(WatchCanceledException e) {
+        printCanceled(e.getMessage());
+        context.printer().watch(withoutInternalFields(e.response()));
+        context.terminal().flush();
+    }
+
+    private void printCanceled(String reason) {
+        context.terminal().printlnErr("watch was canceled (" + reason + ")");
+    }
+
+    private void print(WatchSpec spec, WatchResponse response) {
+        synchronized (this) {
+            if (response.getEventsCount() == 0) {
+                context.terminal()
+                        .println("progress notify: " + response.getHeader().getRevision());
+            }
+            context.printer().watch(withoutInternalFields(response));
+            context.terminal().flush();
+        }
+        if (spec.command().isEmpty()) return;
+        for (Event event : response.getEventsList()) {
+            run(spec.command(), response.getHeader().getRevision(), event);
+        }
+    }
+
+    /** What Go's client keeps of an answer: the watch's id is its own affair. */
+    private static WatchResponse withoutInternalFields(WatchResponse response) {
+        return response.toBuilder().clearWatchId().clearFragment().build();
+    }
+
+    private void run(List<String> command, long revision, Event event) {
+        Map<String, String> variables = new HashMap<>();
+        variables.put("ETCD_WATCH_REVISION", String.valueOf(revision));
+        variables.put("ETCD_WATCH_EVENT_TYPE", GoFormat.quote(event.getType().name()));
+        variables.put(
+                "ETCD_WATCH_KEY", GoFormat.quote(KeyRanges.toByteString(event.getKv().getKey())));
+        variables.put(
+                "ETCD_WATCH_VALUE",
+                GoFormat.quote(KeyRanges.toByteString(event.getKv().getValue())));
+        String failure;
+        try {
+            int code = ChildProcess.run(command, variables);
+            if (code == 0) return;
+            failure = "exit status " + code;
+        } catch (ExecException e) {
+            failure = e.getMessage();
+        }
+        List<String> quoted = new ArrayList<>();
+        for (String arg : command) quoted.add(GoFormat.quote(arg));
+        context.terminal()
+                .printlnErr("command [" + String.join(" ", quoted) + "] error (" + failure + ")");
+        throw ExitException.silently(ExitException.ERROR);
+    }
+}

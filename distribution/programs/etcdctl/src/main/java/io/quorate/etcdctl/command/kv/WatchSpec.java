@@ -1,0 +1,81 @@
+package io.quorate.etcdctl.command.kv;
+
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.etcdctl.util.KeyRanges;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What to watch, and the command to run for each event: {@code watch [flags] key [end] [-- command
+ * …]}, or the keys from {@code ETCDCTL_WATCH_KEY} and {@code ETCDCTL_WATCH_RANGE_END} (CT-27 to
+ * CT-30).
+ *
+ * @param keys one or two
+ * @param command empty for none
+ */
+record WatchSpec(List<String> keys, List<String> command, FlagValues flags) {
+    private static final String BAD_ARGUMENT_COUNT = "bad number of arguments";
+    private static final String SEPARATOR = "--";
+
+    /** Words that name nothing to watch. */
+    static final class InvalidWatchException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        InvalidWatchException(String message) {
+            super(message, null, false, false);
+        }
+    }
+
+    /**
+     * Reads the words behind {@code watch}.
+     *
+     * @param flags what they say, with all that is no flag as arguments
+     * @throws ExitException with code 128 where the words are no watch at all
+     */
+    static WatchSpec parse(List<String> args, FlagValues flags, Map<String, String> environment) {
+        String key = environment.getOrDefault("ETCDCTL_WATCH_KEY", "");
+        String rangeEnd = environment.getOrDefault("ETCDCTL_WATCH_RANGE_END", "");
+        int separator = args.indexOf(SEPARATOR);
+        if (separator >= 0 && separator == args.size() - 1) {
+            throw ExitException.badArguments(
+                    BAD_ARGUMENT_COUNT + " (found separator --, but no commands)");
+        }
+        List<String> command = separator < 0 ? List.of() : args.subList(separator + 1, args.size());
+        List<String> keys = flags.arguments().subList(0, flags.arguments().size() - command.size());
+        if (!key.isEmpty()) {
+            if (!keys.isEmpty()) {
+                throw ExitException.badArguments(
+                        BAD_ARGUMENT_COUNT + " (found conflicting environment key)");
+            }
+            keys = rangeEnd.isEmpty() ? List.of(key) : List.of(key, rangeEnd);
+        }
+        if (separator < 0 && keys.isEmpty()) throw ExitException.badArguments(BAD_ARGUMENT_COUNT);
+        return new WatchSpec(keys, command, flags);
+    }
+
+    WatchCreateRequest request() throws InvalidWatchException {
+        if (keys.isEmpty()) throw new InvalidWatchException(BAD_ARGUMENT_COUNT);
+        boolean prefix = flags.getBoolean("prefix");
+        WatchCreateRequest.Builder request =
+                WatchCreateRequest.newBuilder()
+                        .setStartRevision(flags.getLong("rev"))
+                        .setPrevKv(flags.getBoolean("prev-kv"))
+                        .setProgressNotify(flags.getBoolean("progress-notify"));
+        request.setKey(KeyRanges.toBytes(keys.getFirst()));
+        if (keys.size() == 2) {
+            if (prefix) {
+                throw new InvalidWatchException(
+                        "`range_end` and `--prefix` are mutually exclusive");
+            }
+            request.setRangeEnd(KeyRanges.toBytes(keys.get(1)));
+        } else if (prefix) {
+            boolean allKeys = request.getKey().isEmpty();
+            request.setRangeEnd(allKeys ? KeyRanges.ZERO : KeyRanges.prefixEnd(request.getKey()));
+            if (allKeys) request.setKey(KeyRanges.ZERO);
+        }
+        return request.build();
+    }
+}

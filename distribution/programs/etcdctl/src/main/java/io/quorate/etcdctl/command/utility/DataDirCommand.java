@@ -1,0 +1,74 @@
+package io.quorate.etcdctl.command.utility;
+
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.etcdctl.util.ChildProcess;
+import io.quorate.etcdctl.util.ChildProcess.ExecException;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Commands that older releases of etcdctl had for data directories. {@code etcdutl} does their
+ * work, for it knows the storage plugins, which no client needs.
+ */
+public final class DataDirCommand {
+    private static final String DATA_DIR = "data-dir";
+    private static final Flag NO_TTL = Flag.bool("no-ttl", "Do not convert TTL keys");
+
+    private DataDirCommand() {}
+
+    /** {@code migrate} (CT-61), which etcd's help has no longer, and so ours has not. */
+    public static Command migrate() {
+        return Command.leaf(
+                "migrate",
+                "Migrates keys in a v2 store to a mvcc store",
+                invocation -> delegate(invocation, List.of(DATA_DIR), "migrate", "--v2-keys"),
+                Flag.string(DATA_DIR, "Path to the data directory"),
+                NO_TTL,
+                Flag.string("transformer", "Path to the user-provided transformer program"),
+                Flag.string("wal-dir", "Path to the WAL directory"));
+    }
+
+    /**
+     * Runs a command of {@code etcdutl} with the flags that were given to this one, and ends with
+     * its exit code.
+     *
+     * @param required flags without which there is nothing to do
+     */
+    public static void delegate(Invocation invocation, List<String> required, String... command) {
+        for (String flag : required) {
+            if (!invocation.flags().isSet(flag)) {
+                throw new ExitException(
+                        ExitException.ERROR, "required flag(s) \"" + flag + "\" not set");
+            }
+        }
+        List<String> args = new ArrayList<>(List.of(etcdutlPath()));
+        args.addAll(List.of(command));
+        for (Flag flag : invocation.command().flags()) {
+            if (!invocation.flags().isSet(flag.name())) continue;
+            String value =
+                    flag.isBoolean()
+                            ? String.valueOf(invocation.flags().getBoolean(flag.name()))
+                            : invocation.flags().getString(flag.name());
+            args.add("--" + flag.name() + "=" + value);
+        }
+        invocation.terminal().flush();
+        try {
+            int code = ChildProcess.run(args, Map.of());
+            if (code != 0) throw ExitException.silently(code);
+        } catch (ExecException e) {
+            throw new ExitException(ExitException.ERROR, e.getMessage());
+        }
+    }
+
+    /** {@code bin/etcdctl} says where it is. */
+    private static String etcdutlPath() {
+        String home = System.getProperty("quorate.home");
+        return home == null ? "etcdutl" : Path.of(home, "bin", "etcdutl").toString();
+    }
+}

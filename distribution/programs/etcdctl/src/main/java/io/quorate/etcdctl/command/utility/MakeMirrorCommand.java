@@ -1,0 +1,269 @@
+package io.quorate.etcdctl.command.utility;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Watch;
+import io.quorate.api.client.WatchCanceledException;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.api.proto.mvcc.Event;
+import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagType;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.Terminal;
+import io.quorate.etcdctl.connection.CommandContext;
+import io.quorate.etcdctl.connection.CredentialPrompt;
+import io.quorate.etcdctl.connection.EtcdctlClient;
+import io.quorate.etcdctl.connection.RpcException;
+import io.quorate.etcdctl.util.KeyRanges;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * {@code make-mirror}: copies keys to another cluster and follows their changes, one transaction
+ * for each revision (CT-49).
+ */
+public final class MakeMirrorCommand {
+    private static final int BATCH_KEYS = 1000;
+    private static final Duration REPORT_INTERVAL = Duration.ofSeconds(30);
+
+    private final EtcdctlClient source;
+    private final EtcdctlClient destination;
+    private final ByteString prefix;
+    private final ByteString destinationPrefix;
+    private final long maxTxnOps;
+    private final AtomicLong total = new AtomicLong();
+
+    private MakeMirrorCommand(
+            EtcdctlClient source,
+            EtcdctlClient destination,
+            FlagValues flags,
+            boolean initialSync) {
+        this.source = source;
+        this.destination = destination;
+        this.prefix = KeyRanges.toBytes(flags.getString("prefix"));
+        boolean keepPrefix =
+                initialSync
+                        && !flags.getBoolean("no-dest-prefix")
+                        && flags.getString("dest-prefix").isEmpty();
+        this.destinationPrefix =
+                keepPrefix ? prefix : KeyRanges.toBytes(flags.getString("dest-prefix"));
+        this.maxTxnOps = flags.getLong("max-txn-ops");
+    }
+
+    public static Command command() {
+        return Command.leaf(
+                "make-mirror [options] <destination>",
+                "Makes a mirror at the destination etcd cluster",
+                MakeMirrorCommand::run,
+                Flag.string("prefix", "Key-value prefix to mirror"),
+                Flag.integer("rev", "Specify the kv revision to start to mirror"),
+                Flag.of(
+                        "max-txn-ops",
+                        FlagType.UINT,
+                        "128",
+                        "Maximum number of operations permitted in a transaction during syncing"
+                                + " updates."),
+                Flag.string(
+                        "dest-prefix",
+                        "destination prefix to mirror a prefix to a different prefix in the"
+                                + " destination cluster"),
+                Flag.bool(
+                        "no-dest-prefix",
+                        "mirror key-values to the root of the destination cluster"),
+                Flag.string(
+                        "dest-cert",
+                        "Identify secure client using this TLS certificate file for the"
+                                + " destination cluster"),
+                Flag.string("dest-key", "Identify secure client using this TLS key file"),
+                Flag.string(
+                        "dest-cacert",
+                        "Verify certificates of TLS enabled secure servers using this CA bundle"),
+                Flag.of(
+                        "dest-insecure-transport",
+                        FlagType.BOOL,
+                        "true",
+                        "Disable transport security for client connections"),
+                Flag.string(
+                        "dest-user",
+                        "Destination username[:password] for authentication (prompt if password is"
+                                + " not supplied)"),
+                Flag.string(
+                        "dest-password",
+                        "Destination password for authentication (if this option is used, --user"
+                                + " option shouldn't include password)"));
+    }
+
+    private static void run(Invocation invocation) {
+        if (invocation.arguments().size() != 1) {
+            throw ExitException.badArguments("make-mirror takes one destination argument");
+        }
+        FlagValues flags = invocation.flags();
+        Optional<ClientConfig.Credentials> credentials =
+                CredentialPrompt.resolve(
+                        flags.getString("dest-user"),
+                        flags.getString("dest-password"),
+                        "Destination Password: ",
+                        invocation.terminal());
+        CommandContext context = CommandContext.create(invocation);
+        CommandContext.TlsFiles files =
+                new CommandContext.TlsFiles(
+                        flags.getString("dest-cert"),
+                        flags.getString("dest-key"),
+                        flags.getString("dest-cacert"),
+                        !flags.getBoolean("dest-insecure-transport"),
+                        false,
+                        "");
+        ClientConfig destination =
+                context.configFor(invocation.arguments().getFirst(), files, credentials);
+        if (flags.getBoolean("no-dest-prefix") && !flags.getString("dest-prefix").isEmpty()) {
+            throw ExitException.badArguments(
+                    "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose"
+                            + " one");
+        }
+        try (EtcdctlClient from = context.connectWithoutTimeout();
+                EtcdctlClient to = context.connectWithoutTimeout(destination)) {
+            long afterRevision = Math.max(0, flags.getLong("rev") - 1);
+            MakeMirrorCommand mirror = new MakeMirrorCommand(from, to, flags, afterRevision == 0);
+            mirror.startProgressReports(invocation.terminal());
+            mirror.run(afterRevision);
+        }
+    }
+
+    /** Prints how many changes were made, now and then, until the process ends. */
+    private void startProgressReports(Terminal terminal) {
+        Thread.ofVirtual()
+                .start(() -> {
+                    try {
+                        while (true) {
+                            Thread.sleep(REPORT_INTERVAL);
+                            terminal.println(String.valueOf(total.get()));
+                            terminal.flush();
+                        }
+                    } catch (InterruptedException e) {
+                        Thread.currentThread().interrupt();
+                    }
+                });
+    }
+
+    /**
+     * Copies and follows.
+     *
+     * @param afterRevision the revision whose successors are wanted; 0 to copy all keys first
+     */
+    private void run(long afterRevision) {
+        long revision = afterRevision == 0 ? copyAll() : afterRevision;
+        WatchCreateRequest watchRequest =
+                WatchCreateRequest.newBuilder()
+                        .setKey(rangeStart())
+                        .setRangeEnd(rangeEnd())
+                        .setStartRevision(revision + 1)
+                        .build();
+        try (Watch watch = source.client().watch(watchRequest)) {
+            for (Optional<WatchResponse> response = watch.next();
+                    response.isPresent();
+                    response = watch.next()) {
+                applyEvents(response.get());
+            }
+        } catch (WatchCanceledException e) {
+            throw new ExitException(ExitException.ERROR, e.getMessage());
+        } catch (StatusRuntimeException e) {
+            throw new RpcException(e.getStatus());
+        }
+    }
+
+    private ByteString rangeStart() {
+        return prefix.isEmpty() ? KeyRanges.ZERO : prefix;
+    }
+
+    private ByteString rangeEnd() {
+        return prefix.isEmpty() ? KeyRanges.ZERO : KeyRanges.prefixEnd(prefix);
+    }
+
+    /** Copies the keys as they are at one revision, which it returns. */
+    private long copyAll() {
+        RangeRequest probe = RangeRequest.newBuilder().setKey(rangeStart()).setLimit(1).build();
+        long revision = source.read(KVGrpc.getRangeMethod(), probe).getHeader().getRevision();
+        RangeRequest.Builder batch =
+                RangeRequest.newBuilder()
+                        .setKey(rangeStart())
+                        .setRangeEnd(rangeEnd())
+                        .setLimit(BATCH_KEYS)
+                        .setRevision(revision);
+        RangeResponse response;
+        do {
+            response = source.read(KVGrpc.getRangeMethod(), batch.build());
+            for (KeyValue kv : response.getKvsList()) {
+                destination.write(
+                        KVGrpc.getPutMethod(),
+                        PutRequest.newBuilder()
+                                .setKey(destinationKey(kv.getKey()))
+                                .setValue(kv.getValue())
+                                .build());
+                total.incrementAndGet();
+                batch.setKey(kv.getKey().concat(KeyRanges.ZERO));
+            }
+        } while (response.getMore());
+        return revision;
+    }
+
+    private ByteString destinationKey(ByteString key) {
+        return destinationPrefix.concat(key.substring(prefix.size()));
+    }
+
+    /** An answer may hold several revisions, and a revision more than a transaction may. */
+    private void applyEvents(WatchResponse response) {
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        long revision = 0;
+        for (Event event : response.getEventsList()) {
+            long eventRevision = event.getKv().getModRevision();
+            boolean full = txn.getSuccessCount() == maxTxnOps;
+            if (revision != 0 && eventRevision > revision || full) commit(txn);
+            revision = eventRevision;
+            txn.addSuccess(operation(event));
+            total.incrementAndGet();
+        }
+        commit(txn);
+    }
+
+    private RequestOp operation(Event event) {
+        ByteString key = destinationKey(event.getKv().getKey());
+        return switch (event.getType()) {
+            case PUT ->
+                    RequestOp.newBuilder()
+                            .setRequestPut(
+                                    PutRequest.newBuilder()
+                                            .setKey(key)
+                                            .setValue(event.getKv().getValue()))
+                            .build();
+            case DELETE ->
+                    RequestOp.newBuilder()
+                            .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))
+                            .build();
+            case UNRECOGNIZED ->
+                    throw new ExitException(
+                            ExitException.ERROR, "unexpected event type in " + event);
+        };
+    }
+
+    private void commit(TxnRequest.Builder txn) {
+        if (txn.getSuccessCount() == 0) return;
+        destination.write(KVGrpc.getTxnMethod(), txn.build());
+        txn.clearSuccess();
+    }
+}

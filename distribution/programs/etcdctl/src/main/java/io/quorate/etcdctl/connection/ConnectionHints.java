@@ -1,0 +1,64 @@
+package io.quorate.etcdctl.connection;
+
+import io.quorate.api.client.connection.ConnectionException;
+import io.quorate.api.common.ByteStrings;
+import io.quorate.cli.terminal.Terminal;
+
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+
+/** Reports why endpoints cannot be reached, with the flags that help. Thread-safe. */
+final class ConnectionHints {
+    private final Terminal terminal;
+
+    // Guarded by this.
+    private final Set<ConnectionException.Reason> reported = new HashSet<>();
+    private boolean closed;
+
+    ConnectionHints(Terminal terminal) {
+        this.terminal = terminal;
+    }
+
+    /**
+     * Prints one line per kind of failure as soon as it occurs, because commands such as {@code
+     * lock} retry without a deadline. A member that is merely down is reported only in the log line
+     * of the failed request, as by etcd's etcdctl.
+     */
+    synchronized void report(ConnectionException failure) {
+        if (closed || failure.reason() == ConnectionException.Reason.UNREACHABLE) return;
+        if (reported.add(failure.reason())) terminal.printlnErr("etcdctl: " + describe(failure));
+    }
+
+    /** Stops reporting, so that the command's own error is the last line. */
+    synchronized void close() {
+        closed = true;
+    }
+
+    /** Describes the connection failure among the causes of an exception, as a byte string. */
+    static Optional<String> causeOf(Throwable thrown) {
+        for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
+            if (cause instanceof ConnectionException failure) return Optional.of(describe(failure));
+        }
+        return Optional.empty();
+    }
+
+    private static String describe(ConnectionException failure) {
+        String flags =
+                switch (failure.reason()) {
+                    case UNKNOWN_HOST, UNREACHABLE, SERVER_WITHOUT_TLS, CLIENT_WITHOUT_TLS ->
+                            " (--endpoints)";
+                    case INVALID_TLS_FILES -> " (--cert, --key, --cacert)";
+                    case UNKNOWN_AUTHORITY -> " (--cacert or SSL_CERT_FILE)";
+                    case CLIENT_CERTIFICATE_MISSING, CLIENT_CERTIFICATE_REJECTED ->
+                            " (--cert, --key)";
+                    case HOST_NAME_MISMATCH,
+                            CERTIFICATE_EXPIRED,
+                            INVALID_SERVER_CERTIFICATE,
+                            HANDSHAKE_FAILED ->
+                            "";
+                };
+        // The names in a server's certificate are untrusted input.
+        return ByteStrings.encodeUtf8(failure.getMessage().replaceAll("\\p{Cc}", "?") + flags);
+    }
+}

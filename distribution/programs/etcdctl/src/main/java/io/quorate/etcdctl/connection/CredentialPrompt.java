@@ -1,0 +1,73 @@
+package io.quorate.etcdctl.connection;
+
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.common.ByteStrings;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.Terminal;
+
+import java.io.Console;
+import java.io.IOException;
+import java.util.Optional;
+
+/** User names and passwords, from flags or asked for (CT-13). */
+public final class CredentialPrompt {
+    private CredentialPrompt() {}
+
+    /**
+     * What {@code --user} and {@code --password} say.
+     *
+     * @param user {@code name} or {@code name:password}; empty for nobody
+     * @param password empty when {@code user} has it or it must be asked for
+     */
+    public static Optional<ClientConfig.Credentials> resolve(
+            String user, String password, String prompt, Terminal terminal) {
+        if (user.isEmpty()) return Optional.empty();
+        if (!password.isEmpty()) return Optional.of(credentials(user, password));
+        int colon = user.indexOf(':');
+        if (colon >= 0) {
+            return Optional.of(credentials(user.substring(0, colon), user.substring(colon + 1)));
+        }
+        try {
+            return Optional.of(credentials(user, readPassword(prompt, terminal)));
+        } catch (IOException e) {
+            throw new ExitException(ExitException.ERROR, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static ClientConfig.Credentials credentials(String user, String password) {
+        return new ClientConfig.Credentials(
+                ByteStrings.decodeUtf8(user), ByteStrings.decodeUtf8(password));
+    }
+
+    /** Asks on the terminal without showing what is typed; reads a line where there is none. */
+    public static String readPassword(String prompt, Terminal terminal) throws IOException {
+        terminal.print(prompt);
+        terminal.flush();
+        Console console = System.console();
+        if (console != null && console.isTerminal()) {
+            char[] typed = console.readPassword();
+            if (typed == null) throw new IOException("EOF");
+            return ByteStrings.encodeUtf8(new String(typed));
+        }
+        String line = terminal.readLine().orElse("");
+        terminal.println("");
+        return line;
+    }
+
+    /** A new password, typed twice. */
+    public static String readNewPassword(String user, Terminal terminal) {
+        try {
+            String first = readPassword("Password of " + user + ": ", terminal);
+            if (first.isEmpty()) throw ExitException.badArguments("empty password");
+            String confirmation =
+                    readPassword(
+                            "Type password of " + user + " again for confirmation: ", terminal);
+            if (!first.equals(confirmation)) {
+                throw ExitException.badArguments("given passwords are different");
+            }
+            return first;
+        } catch (IOException e) {
+            throw ExitException.badArguments("failed to ask password: " + e.getMessage());
+        }
+    }
+}

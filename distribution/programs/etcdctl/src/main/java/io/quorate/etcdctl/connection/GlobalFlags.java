@@ -1,0 +1,89 @@
+package io.quorate.etcdctl.connection;
+
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagType;
+
+/** The flags of all commands (CT-01, CT-02). */
+public final class GlobalFlags {
+    static final String VARIABLE_PREFIX = "ETCDCTL";
+
+    public static final Flag[] ALL =
+            hidden(
+                    Flag.of("endpoints", FlagType.STRINGS, "127.0.0.1:2379", "gRPC endpoints"),
+                    Flag.bool("debug", "enable client-side debug logging"),
+                    Flag.of(
+                                    "write-out",
+                                    FlagType.STRING,
+                                    "simple",
+                                    "set the output format (fields, json, protobuf, simple, table)")
+                            .withShorthand("w")
+                            .withChoices("fields", "json", "protobuf", "simple", "table"),
+                    Flag.bool("hex", "print byte strings as hex encoded strings"),
+                    duration("dial-timeout", "2s", "dial timeout for client connections"),
+                    duration(
+                            "command-timeout",
+                            "5s",
+                            "timeout for short running command (excluding dial timeout)"),
+                    duration("keepalive-time", "2s", "keepalive time for client connections"),
+                    duration("keepalive-timeout", "6s", "keepalive timeout for client connections"),
+                    Flag.integer(
+                            "max-request-bytes",
+                            "client-side request send limit in bytes (if 0, it defaults to 2.0 MiB"
+                                    + " (2 * 1024 * 1024).)"),
+                    Flag.integer(
+                            "max-recv-bytes",
+                            "client-side response receive limit in bytes (if 0, it defaults to"
+                                    + " \"math.MaxInt32\")"),
+                    enabledByDefault(
+                            "insecure-transport",
+                            "disable transport security for client connections"),
+                    enabledByDefault(
+                            "insecure-discovery",
+                            "accept insecure SRV records describing cluster endpoints"),
+                    Flag.bool(
+                            "insecure-skip-tls-verify",
+                            "skip server certificate verification (CAUTION: this option should be"
+                                    + " enabled only for testing purposes)"),
+                    Flag.string("cert", "identify secure client using this TLS certificate file"),
+                    Flag.string("key", "identify secure client using this TLS key file"),
+                    Flag.string(
+                            "cacert",
+                            "verify certificates of TLS-enabled secure servers using this CA"
+                                    + " bundle"),
+                    Flag.string(
+                            "auth-jwt-token",
+                            "JWT token used for authentication (if this option is used, --user and"
+                                    + " --password should not be set)"),
+                    Flag.string(
+                            "user",
+                            "username[:password] for authentication (prompt if password is not"
+                                    + " supplied)"),
+                    Flag.string(
+                            "password",
+                            "password for authentication (if this option is used, --user option"
+                                    + " shouldn't include password)"),
+                    Flag.string(
+                                    "discovery-srv",
+                                    "domain name to query for SRV records describing cluster"
+                                            + " endpoints")
+                            .withShorthand("d"),
+                    Flag.string(
+                            "discovery-srv-name",
+                            "service name to query when using DNS discovery"));
+
+    private GlobalFlags() {}
+
+    private static Flag duration(String name, String defaultValue, String usage) {
+        return Flag.of(name, FlagType.DURATION, defaultValue, usage);
+    }
+
+    private static Flag enabledByDefault(String name, String usage) {
+        return Flag.of(name, FlagType.BOOL, "true", usage);
+    }
+
+    /** The help of a command does not list them; {@code etcdctl options} does. */
+    private static Flag[] hidden(Flag... flags) {
+        for (int i = 0; i < flags.length; i++) flags[i] = flags[i].withHidden(true);
+        return flags;
+    }
+}

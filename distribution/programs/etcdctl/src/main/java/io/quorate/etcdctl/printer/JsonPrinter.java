@@ -1,0 +1,253 @@
+package io.quorate.etcdctl.printer;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.JsonWriter;
+import io.quorate.api.json.EtcdctlJson;
+import io.quorate.api.proto.LeaseGrantResponse;
+import io.quorate.api.proto.LeaseKeepAliveResponse;
+import io.quorate.api.proto.LeaseLeasesResponse;
+import io.quorate.api.proto.LeaseStatus;
+import io.quorate.api.proto.LeaseTimeToLiveResponse;
+import io.quorate.api.proto.Member;
+import io.quorate.api.proto.MemberAddResponse;
+import io.quorate.api.proto.MemberListResponse;
+import io.quorate.api.proto.MemberPromoteResponse;
+import io.quorate.api.proto.MemberRemoveResponse;
+import io.quorate.api.proto.MemberUpdateResponse;
+import io.quorate.api.proto.ResponseHeader;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.api.proto.mvcc.Event;
+import io.quorate.cli.terminal.Terminal;
+
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * {@code -w json}: one line of JSON for each answer (CT-08). Leases and watches have shapes of
+ * their own, which Go's client library gave them; with {@code --hex} so have members.
+ */
+final class JsonPrinter extends Printer {
+    private final boolean hex;
+
+    JsonPrinter(Terminal terminal, boolean hex) {
+        super(terminal);
+        this.hex = hex;
+    }
+
+    @Override
+    void printDefault(Message response) {
+        terminal.println(ByteStrings.encodeUtf8(EtcdctlJson.toJson(response)));
+    }
+
+    private void object(Consumer<JsonWriter> fields) {
+        JsonWriter json = JsonWriter.goCompatible().beginObject();
+        fields.accept(json);
+        terminal.println(ByteStrings.encodeUtf8(json.endObject().toString()));
+    }
+
+    @Override
+    public void watch(WatchResponse response) {
+        object(json -> {
+            json.name("Header");
+            EtcdctlJson.write(response.getHeader(), json);
+            json.name("Events");
+            if (response.getEventsCount() == 0) {
+                json.nullValue();
+            } else {
+                json.beginArray();
+                for (Event event : response.getEventsList()) EtcdctlJson.write(event, json);
+                json.endArray();
+            }
+            json.name("CompactRevision").value(response.getCompactRevision());
+            json.name("Canceled").value(response.getCanceled());
+            json.name("Created").value(response.getCreated());
+            json.name("CancelReason").value(response.getCancelReason());
+        });
+    }
+
+    // ---- leases: the header's fields stand beside the answer's
+
+    @Override
+    public void grant(LeaseGrantResponse response) {
+        object(json -> {
+            EtcdctlJson.writeFields(response.getHeader(), json);
+            json.name("ID").value(response.getID());
+            json.name("TTL").value(response.getTTL());
+            json.name("Error").value(response.getError());
+        });
+    }
+
+    @Override
+    public void keepAlive(LeaseKeepAliveResponse response) {
+        object(json -> {
+            EtcdctlJson.writeFields(response.getHeader(), json);
+            json.name("ID").value(response.getID());
+            json.name("TTL").value(response.getTTL());
+        });
+    }
+
+    @Override
+    public void timeToLive(LeaseTimeToLiveResponse response, boolean keys) {
+        object(json -> {
+            EtcdctlJson.writeFields(response.getHeader(), json);
+            json.name("id").value(response.getID());
+            json.name("ttl").value(response.getTTL());
+            json.name("granted-ttl").value(response.getGrantedTTL());
+            json.name("keys");
+            if (response.getKeysCount() == 0) {
+                json.nullValue();
+            } else {
+                json.beginArray();
+                for (ByteString key : response.getKeysList()) json.value(key.toByteArray());
+                json.endArray();
+            }
+        });
+    }
+
+    @Override
+    public void leases(LeaseLeasesResponse response) {
+        object(json -> {
+            EtcdctlJson.writeFields(response.getHeader(), json);
+            json.name("leases").beginArray();
+            for (LeaseStatus lease : response.getLeasesList()) {
+                json.beginObject().name("id").value(lease.getID()).endObject();
+            }
+            json.endArray();
+        });
+    }
+
+    // ---- members
+
+    @Override
+    public void memberList(MemberListResponse response) {
+        if (hex) hexMembers(response.getHeader(), json -> {}, response.getMembersList());
+        else printDefault(response);
+    }
+
+    @Override
+    public void memberAdd(MemberAddResponse response) {
+        if (hex) {
+            hexMembers(
+                    response.getHeader(),
+                    json -> hexMember(response.getMember(), json.name("member")),
+                    response.getMembersList());
+        } else {
+            printDefault(response);
+        }
+    }
+
+    @Override
+    public void memberRemove(long id, MemberRemoveResponse response) {
+        if (hex) hexMembers(response.getHeader(), json -> {}, response.getMembersList());
+        else printDefault(response);
+    }
+
+    @Override
+    public void memberUpdate(long id, MemberUpdateResponse response) {
+        if (hex) hexMembers(response.getHeader(), json -> {}, response.getMembersList());
+        else printDefault(response);
+    }
+
+    @Override
+    public void memberPromote(long id, MemberPromoteResponse response) {
+        if (hex) hexMembers(response.getHeader(), json -> {}, response.getMembersList());
+        else printDefault(response);
+    }
+
+    private void hexMembers(
+            ResponseHeader header, Consumer<JsonWriter> extraFields, List<Member> members) {
+        object(json -> {
+            hexHeader(header, json.name("header"));
+            extraFields.accept(json);
+            json.name("members").beginArray();
+            for (Member member : members) hexMember(member, json);
+            json.endArray();
+        });
+    }
+
+    private static void hexHeader(ResponseHeader header, JsonWriter json) {
+        json.beginObject();
+        json.name("cluster_id").value(Long.toHexString(header.getClusterId()));
+        json.name("member_id").value(Long.toHexString(header.getMemberId()));
+        if (header.getRevision() != 0) json.name("revision").value(header.getRevision());
+        if (header.getRaftTerm() != 0) json.name("raft_term").unsigned(header.getRaftTerm());
+        json.endObject();
+    }
+
+    private static void hexMember(Member member, JsonWriter json) {
+        json.beginObject().name("ID").value(Long.toHexString(member.getID()));
+        if (!member.getName().isEmpty()) json.name("name").value(member.getName());
+        stringArray("peerURLs", member.getPeerURLsList(), json);
+        stringArray("clientURLs", member.getClientURLsList(), json);
+        if (member.getIsLearner()) json.name("isLearner").value(true);
+        json.endObject();
+    }
+
+    private static void stringArray(String name, List<String> values, JsonWriter json) {
+        if (values.isEmpty()) return;
+        json.name(name).beginArray();
+        for (String value : values) json.value(value);
+        json.endArray();
+    }
+
+    // ---- endpoints
+
+    private <T> void array(List<T> elements, Consumer<T> write, JsonWriter json) {
+        // Go prints a list that was never made as null.
+        if (elements.isEmpty()) {
+            json.nullValue();
+        } else {
+            json.beginArray();
+            elements.forEach(write);
+            json.endArray();
+        }
+        terminal.println(ByteStrings.encodeUtf8(json.toString()));
+    }
+
+    @Override
+    public void health(List<EndpointResults.Health> endpoints) {
+        JsonWriter json = JsonWriter.goCompatible();
+        array(
+                endpoints,
+                health -> {
+                    json.beginObject();
+                    json.name("endpoint").value(ByteStrings.decodeUtf8(health.endpoint()));
+                    json.name("health").value(health.healthy());
+                    json.name("took").value(ByteStrings.decodeUtf8(health.took()));
+                    if (!health.error().isEmpty()) {
+                        json.name("error").value(ByteStrings.decodeUtf8(health.error()));
+                    }
+                    json.endObject();
+                },
+                json);
+    }
+
+    @Override
+    public void status(List<EndpointResults.Status> endpoints) {
+        JsonWriter json = JsonWriter.goCompatible();
+        array(
+                endpoints,
+                status -> endpointResult(json, status.endpoint(), "Status", status.response()),
+                json);
+    }
+
+    @Override
+    public void hashKv(List<EndpointResults.HashKv> endpoints) {
+        JsonWriter json = JsonWriter.goCompatible();
+        array(
+                endpoints,
+                hash -> endpointResult(json, hash.endpoint(), "HashKV", hash.response()),
+                json);
+    }
+
+    private static void endpointResult(
+            JsonWriter json, String endpoint, String name, Message response) {
+        json.beginObject();
+        json.name("Endpoint").value(ByteStrings.decodeUtf8(endpoint));
+        EtcdctlJson.write(response, json.name(name));
+        json.endObject();
+    }
+}

@@ -1,0 +1,78 @@
+package io.quorate.etcdctl.util;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.CallerEnvironment;
+import io.quorate.api.common.GoFormat;
+
+import java.io.File;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/** A command that etcdctl runs for the user, on the same terminal and without input. */
+public final class ChildProcess {
+    private ChildProcess() {}
+
+    /** A command that could not be run; the message is Go's. */
+    public static final class ExecException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        ExecException(String message) {
+            super(message, null, false, false);
+        }
+    }
+
+    /**
+     * Runs a command to its end.
+     *
+     * @param variables byte strings, added to the environment
+     * @return its exit code
+     */
+    public static int run(List<String> command, Map<String, String> variables)
+            throws ExecException {
+        String program = command.getFirst();
+        if (!program.contains("/") && !isOnPath(program)) {
+            throw new ExecException(
+                    "exec: " + GoFormat.quote(program) + ": executable file not found in $PATH");
+        }
+        ProcessBuilder builder =
+                new ProcessBuilder(command.stream().map(ByteStrings::decodeUtf8).toList())
+                        .redirectInput(new File("/dev/null"))
+                        .redirectOutput(ProcessBuilder.Redirect.INHERIT)
+                        .redirectError(ProcessBuilder.Redirect.INHERIT);
+        CallerEnvironment.restore(builder);
+        variables.forEach(
+                (name, value) -> builder.environment().put(name, ByteStrings.decodeUtf8(value)));
+        try {
+            return builder.start().waitFor();
+        } catch (IOException e) {
+            throw new ExecException("fork/exec " + program + ": " + reason(e));
+        } catch (InterruptedException e) {
+            throw new ExecException("interrupted");
+        }
+    }
+
+    private static boolean isOnPath(String program) {
+        String path = System.getenv().getOrDefault("PATH", "");
+        for (String directory : path.split(File.pathSeparator)) {
+            File file =
+                    new File(
+                            directory.isEmpty() ? "." : directory, ByteStrings.decodeUtf8(program));
+            if (file.isFile() && file.canExecute()) return true;
+        }
+        return false;
+    }
+
+    /** Java's message ends with {@code error: 2 (No such file or directory)}, or with a comma. */
+    private static String reason(IOException failure) {
+        String message = String.valueOf(failure.getMessage()).strip();
+        int parenthesis = message.lastIndexOf('(');
+        if (parenthesis >= 0 && message.endsWith(")")) {
+            return message.substring(parenthesis + 1, message.length() - 1)
+                    .toLowerCase(Locale.ROOT);
+        }
+        int comma = message.lastIndexOf(", ");
+        return (comma < 0 ? message : message.substring(comma + 2)).toLowerCase(Locale.ROOT);
+    }
+}

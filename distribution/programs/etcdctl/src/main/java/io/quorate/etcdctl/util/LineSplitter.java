@@ -1,0 +1,69 @@
+package io.quorate.etcdctl.util;
+
+import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.cli.terminal.ExitException;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** The words of a line that a command reads: {@code watch -i} and {@code txn}. */
+public final class LineSplitter {
+    private LineSplitter() {}
+
+    /**
+     * Splits a line at white space. A word in double quotes may hold spaces and Go's escapes, one
+     * in single quotes anything but single quotes.
+     *
+     * @throws ExitException with code 3 for a double quoted word with a bad escape
+     */
+    public static List<String> split(String line) {
+        List<String> tokens = new ArrayList<>();
+        int index = 0;
+        while (index < line.length()) {
+            char c = line.charAt(index);
+            int end =
+                    c == '"'
+                            ? endOfDoubleQuoted(line, index)
+                            : c == '\'' ? endOfSingleQuoted(line, index) : -1;
+            if (end > 0) {
+                String token = line.substring(index, end);
+                tokens.add(c == '"' ? unquote(token) : token.substring(1, token.length() - 1));
+                index = end;
+            } else if (c == '"' || c == '\'' || isSpace(c)) {
+                // A quote that never ends is left out, as white space is.
+                index++;
+            } else {
+                int tokenEnd = index + 1;
+                while (tokenEnd < line.length() && !isSpace(line.charAt(tokenEnd))) tokenEnd++;
+                tokens.add(line.substring(index, tokenEnd));
+                index = tokenEnd;
+            }
+        }
+        return tokens;
+    }
+
+    private static boolean isSpace(char c) {
+        return c == ' ' || c == '\t' || c == '\n' || c == '\r' || c == '\f';
+    }
+
+    private static int endOfDoubleQuoted(String line, int from) {
+        for (int index = from + 1; index < line.length(); index++) {
+            if (line.charAt(index) == '\\') index++;
+            else if (line.charAt(index) == '"') return index + 1;
+        }
+        return -1;
+    }
+
+    private static int endOfSingleQuoted(String line, int from) {
+        return line.indexOf('\'', from + 1) + 1;
+    }
+
+    private static String unquote(String token) {
+        try {
+            return GoFormat.unquote(token);
+        } catch (InvalidValueException e) {
+            throw new ExitException(ExitException.INVALID_INPUT, e.getMessage());
+        }
+    }
+}

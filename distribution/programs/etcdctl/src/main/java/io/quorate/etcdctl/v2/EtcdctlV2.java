@@ -1,0 +1,100 @@
+package io.quorate.etcdctl.v2;
+
+import io.quorate.api.proto.EtcdRelease;
+import io.quorate.cli.Command;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagType;
+import io.quorate.cli.terminal.Terminal;
+import io.quorate.etcdctl.command.utility.DataDirCommand;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * {@code etcdctl} with {@code ETCDCTL_API=2}: the v2 API on the command line, as etcd had it up to
+ * 3.5. No class of this package is loaded without that variable.
+ */
+public final class EtcdctlV2 {
+    private EtcdctlV2() {}
+
+    /**
+     * Runs one command line.
+     *
+     * @param args what was typed after the tool's name, byte strings
+     * @return the exit code
+     */
+    public static int run(Terminal terminal, Map<String, String> environment, List<String> args) {
+        return new V2Program(root(), EtcdRelease.VERSION, terminal, environment).run(args);
+    }
+
+    private static Command root() {
+        List<Command> commands = new ArrayList<>();
+        commands.add(backup());
+        commands.add(V2HealthCommand.command());
+        commands.addAll(V2KeyCommands.commands());
+        commands.addAll(V2WatchCommands.commands());
+        commands.add(V2MemberCommands.command());
+        commands.addAll(V2AuthCommands.commands());
+        return Command.parent(
+                        "etcdctl",
+                        "A simple command line client for etcd.",
+                        "",
+                        commands.toArray(new Command[0]))
+                .withPersistentFlags(GLOBAL_FLAGS);
+    }
+
+    /** For data directories, unlike all others (C2-20). */
+    private static Command backup() {
+        return Command.leaf(
+                "backup",
+                "backup an etcd directory",
+                invocation ->
+                        DataDirCommand.delegate(
+                                invocation,
+                                List.of("data-dir", "backup-dir"),
+                                "backup",
+                                "--with-v3=false"),
+                Flag.string("data-dir", "Path to the etcd data dir"),
+                Flag.string("wal-dir", "Path to the etcd wal dir"),
+                Flag.string("backup-dir", "Path to the backup dir"),
+                Flag.string("backup-wal-dir", "Path to the backup wal dir"),
+                Flag.bool("with-v3", "Backup v3 backend data"));
+    }
+
+    private static final Flag[] GLOBAL_FLAGS = {
+        Flag.bool("debug", "output cURL commands which can be used to reproduce the request"),
+        Flag.bool("no-sync", "don't synchronize cluster information before sending request"),
+        Flag.of(
+                        "output",
+                        FlagType.STRING,
+                        "simple",
+                        "output response in the given format (simple, extended or json)")
+                .withShorthand("o"),
+        Flag.string(
+                        "discovery-srv",
+                        "domain name to query for SRV records describing cluster endpoints")
+                .withShorthand("D"),
+        Flag.bool("insecure-discovery", "accept insecure SRV records describing cluster endpoints"),
+        Flag.string("peers", "DEPRECATED - \"--endpoints\" should be used instead")
+                .withShorthand("C"),
+        Flag.string("endpoint", "DEPRECATED - \"--endpoints\" should be used instead"),
+        Flag.string(
+                "endpoints",
+                "a comma-delimited list of machine addresses in the cluster (default:"
+                        + " \"http://127.0.0.1:2379,http://127.0.0.1:4001\")"),
+        Flag.string("cert-file", "identify HTTPS client using this SSL certificate file"),
+        Flag.string("key-file", "identify HTTPS client using this SSL key file"),
+        Flag.string("ca-file", "verify certificates of HTTPS-enabled servers using this CA bundle"),
+        Flag.string(
+                        "username",
+                        "provide username[:password] and prompt if password is not" + " supplied.")
+                .withShorthand("u"),
+        Flag.of("timeout", FlagType.DURATION, "2s", "connection timeout per request"),
+        Flag.of(
+                "total-timeout",
+                FlagType.DURATION,
+                "5s",
+                "timeout for the command execution (except watch)")
+    };
+}

@@ -1,0 +1,382 @@
+package io.quorate.etcdctl.v2;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.JsonReader;
+import io.quorate.api.common.JsonWriter;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagType;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.etcdctl.v2.HttpExchange.V2Response;
+import io.quorate.etcdctl.v2.V2Exception.Stage;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** {@code auth}, {@code user} and {@code role} with their commands (C2-21). */
+final class V2AuthCommands {
+    private static final String PATH = "/v2/auth/";
+    private static final int OK = 200;
+    private static final int CREATED = 201;
+
+    private V2AuthCommands() {}
+
+    static List<Command> commands() {
+        return List.of(users(), roles(), auth());
+    }
+
+    private static Command auth() {
+        return Command.parent(
+                "auth",
+                "overall auth controls",
+                "",
+                Command.leaf(
+                        "enable",
+                        "enable auth access controls",
+                        invocation -> setEnabled(invocation, "PUT", "Authentication Enabled")),
+                Command.leaf(
+                        "disable",
+                        "disable auth access controls",
+                        invocation -> setEnabled(invocation, "DELETE", "Authentication Disabled")));
+    }
+
+    private static void setEnabled(Invocation invocation, String method, String successMessage) {
+        requireNoArguments(invocation);
+        send(new V2Context(invocation), V2Request.withoutBody(method, PATH + "enable"));
+        invocation.terminal().println(successMessage);
+    }
+
+    // ---- users
+
+    private static Command users() {
+        Flag roles = Flag.of("roles", FlagType.STRINGS, "", "List of roles to grant or revoke");
+        return Command.parent(
+                "user",
+                "user add, grant and revoke subcommands",
+                "",
+                Command.leaf(
+                        "add <user>",
+                        "add a new user for the etcd cluster",
+                        V2AuthCommands::addUser),
+                Command.leaf("get <user>", "get details for a user", V2AuthCommands::getUser),
+                Command.leaf(
+                        "list", "list all current users", invocation -> list(invocation, "user")),
+                Command.leaf(
+                        "remove <user>",
+                        "remove a user for the etcd cluster",
+                        invocation -> remove(invocation, "user")),
+                Command.leaf(
+                        "grant <user>",
+                        "grant roles to an etcd user",
+                        invocation -> changeRoles(invocation, "grant"),
+                        roles),
+                Command.leaf(
+                        "revoke <user>",
+                        "revoke roles for an etcd user",
+                        invocation -> changeRoles(invocation, "revoke"),
+                        roles),
+                Command.leaf(
+                        "passwd <user>",
+                        "change password for a user",
+                        V2AuthCommands::setPassword));
+    }
+
+    private static void addUser(Invocation invocation) {
+        String userAndPassword = nameArgument(invocation, "user");
+        V2Context context = new V2Context(invocation);
+        V2Client cluster = context.connect();
+        int colon = userAndPassword.indexOf(':');
+        String user = colon < 0 ? userAndPassword : userAndPassword.substring(0, colon);
+        String password =
+                colon < 0
+                        ? context.readPassword("New password: ")
+                        : userAndPassword.substring(colon + 1);
+        put(context, cluster, "user", user, json -> json.name("password").value(text(password)));
+        invocation.terminal().println("User " + user + " created");
+    }
+
+    private static void setPassword(Invocation invocation) {
+        String user = nameArgument(invocation, "user");
+        V2Context context = new V2Context(invocation);
+        V2Client cluster = context.connect();
+        String password = context.readPassword("New password: ");
+        put(context, cluster, "user", user, json -> json.name("password").value(text(password)));
+        invocation.terminal().println("Password updated");
+    }
+
+    private static void getUser(Invocation invocation) {
+        String name = nameArgument(invocation, "user");
+        V2Response response = get(new V2Context(invocation), "user", name);
+        List<String> roles = read(response, json -> names(json, "roles", "role"));
+        invocation.terminal().println("User: " + name);
+        invocation.terminal().println("Roles: " + ByteStrings.encodeUtf8(String.join(" ", roles)));
+    }
+
+    private static void changeRoles(Invocation invocation, String action) {
+        List<String> roles = invocation.flags().getList("roles");
+        if (roles.isEmpty()) throw error("No roles specified; please use `--roles`");
+        String user = nameArgument(invocation, "user");
+        V2Context context = new V2Context(invocation);
+        put(
+                context,
+                context.connect(),
+                "user",
+                user,
+                json -> writeStrings(json.name(action), roles));
+        invocation.terminal().println("User " + user + " updated");
+    }
+
+    // ---- roles
+
+    private static Command roles() {
+        return Command.parent(
+                "role",
+                "role add, grant and revoke subcommands",
+                "",
+                Command.leaf(
+                        "add <role>",
+                        "add a new role for the etcd cluster",
+                        V2AuthCommands::addRole),
+                Command.leaf("get <role>", "get details for a role", V2AuthCommands::getRole),
+                Command.leaf("list", "list all roles", invocation -> list(invocation, "role")),
+                Command.leaf(
+                        "remove <role>",
+                        "remove a role from the etcd cluster",
+                        invocation -> remove(invocation, "role")),
+                Command.leaf(
+                        "grant <role>",
+                        "grant path matches to an etcd role",
+                        invocation -> changePaths(invocation, "grant"),
+                        Flag.string("path", "Path granted for the role to access"),
+                        Flag.bool("read", "Grant read-only access"),
+                        Flag.bool("write", "Grant write-only access"),
+                        Flag.bool("readwrite", "Grant read-write access").withShorthand("rw")),
+                Command.leaf(
+                        "revoke <role>",
+                        "revoke path matches for an etcd role",
+                        invocation -> changePaths(invocation, "revoke"),
+                        Flag.string("path", "Path revoked for the role to access"),
+                        Flag.bool("read", "Revoke read access"),
+                        Flag.bool("write", "Revoke write access"),
+                        Flag.bool("readwrite", "Revoke read-write access").withShorthand("rw")));
+    }
+
+    private static void addRole(Invocation invocation) {
+        String role = nameArgument(invocation, "role");
+        V2Context context = new V2Context(invocation);
+        V2Client cluster = context.connect();
+        V2Response existing = sendUnchecked(context, cluster, V2Request.get(path("role", role)));
+        // A server takes a second one of the same name as a change of the first.
+        if (existing.status() == OK) throw error("Role " + role + " already exists");
+        put(context, cluster, "role", role, json -> {});
+        invocation.terminal().println("Role " + role + " created");
+    }
+
+    private static void getRole(Invocation invocation) {
+        String name = nameArgument(invocation, "role");
+        V2Response response = get(new V2Context(invocation), "role", name);
+        invocation.terminal().println("Role: " + name);
+        invocation.terminal().println("KV Read:");
+        read(response, json -> paths(json, "read"))
+                .forEach(path -> invocation.terminal().println(path));
+        invocation.terminal().println("KV Write:");
+        read(response, json -> paths(json, "write"))
+                .forEach(path -> invocation.terminal().println(path));
+    }
+
+    /** The paths that a role may read or write, each as it is printed. */
+    private static List<String> paths(JsonReader json, String access) {
+        List<String> paths = new ArrayList<>();
+        readField(
+                json,
+                "permissions",
+                () ->
+                        readField(
+                                json,
+                                "kv",
+                                () ->
+                                        readField(
+                                                json,
+                                                access,
+                                                () ->
+                                                        V2Client.readStrings(json)
+                                                                .forEach(path ->
+                                                                        paths.add(
+                                                                                "\t"
+                                                                                        + ByteStrings
+                                                                                                .encodeUtf8(
+                                                                                                        path))))));
+        return paths;
+    }
+
+    private static void changePaths(Invocation invocation, String action) {
+        String path = invocation.flags().getString("path");
+        if (path.isEmpty()) throw error("No path specified; please use `--path`");
+        String canonical =
+                V2KeyCommands.canonicalize(path)
+                        + (path.endsWith("/") && path.length() > 1 ? "/" : "");
+        if (!canonical.equals(path)) {
+            throw error("Not canonical path; please use `--path=" + canonical + "`");
+        }
+        boolean readWrite = invocation.flags().getBoolean("readwrite");
+        boolean read = invocation.flags().getBoolean("read");
+        boolean write = invocation.flags().getBoolean("write");
+        if ((readWrite ? 1 : 0) + (read ? 1 : 0) + (write ? 1 : 0) != 1) {
+            throw error("Please specify exactly one of --read, --write or --readwrite");
+        }
+        String role = nameArgument(invocation, "role");
+        V2Context context = new V2Context(invocation);
+        V2Client cluster = context.connect();
+        put(
+                context,
+                cluster,
+                "role",
+                role,
+                json -> {
+                    json.name(action).beginObject().name("kv").beginObject();
+                    if (read || readWrite) writeStrings(json.name("read"), List.of(path));
+                    if (write || readWrite) writeStrings(json.name("write"), List.of(path));
+                    json.endObject().endObject();
+                });
+        invocation.terminal().println("Role " + role + " updated");
+    }
+
+    // ---- what both have
+
+    private static String nameArgument(Invocation invocation, String kind) {
+        if (invocation.arguments().size() == 1) return invocation.arguments().getFirst();
+        throw error("Please provide a " + (kind.equals("user") ? "username" : "role name"));
+    }
+
+    private static void requireNoArguments(Invocation invocation) {
+        if (!invocation.arguments().isEmpty()) throw error("No arguments accepted");
+    }
+
+    private static void list(Invocation invocation, String kind) {
+        requireNoArguments(invocation);
+        V2Context context = new V2Context(invocation);
+        V2Response response = send(context, V2Request.get(PATH + kind + "s"));
+        for (String name : read(response, json -> names(json, kind + "s", kind))) {
+            invocation.terminal().println(ByteStrings.encodeUtf8(name));
+        }
+    }
+
+    private static void remove(Invocation invocation, String kind) {
+        String name = nameArgument(invocation, kind);
+        send(new V2Context(invocation), V2Request.withoutBody("DELETE", path(kind, name)));
+        String label = kind.equals("user") ? "User " : "Role ";
+        invocation.terminal().println(label + name + " removed");
+    }
+
+    private static String path(String kind, String name) {
+        return V2Request.escapePath(PATH + kind + "s/" + name);
+    }
+
+    private static V2Response get(V2Context context, String kind, String name) {
+        return send(context, V2Request.get(path(kind, name)));
+    }
+
+    private static void put(
+            V2Context context,
+            V2Client cluster,
+            String kind,
+            String name,
+            Consumer<JsonWriter> extraFields) {
+        JsonWriter json = JsonWriter.goCompatible().beginObject().name(kind).value(text(name));
+        extraFields.accept(json);
+        String body = json.endObject().toString();
+        requireSuccess(
+                sendUnchecked(context, cluster, V2Request.json("PUT", path(kind, name), body)));
+    }
+
+    private static V2Response send(V2Context context, V2Request request) {
+        return requireSuccess(sendUnchecked(context, context.connect(), request));
+    }
+
+    private static V2Response sendUnchecked(
+            V2Context context, V2Client cluster, V2Request request) {
+        try {
+            return cluster.send(request, context.timeout());
+        } catch (V2Exception e) {
+            throw V2Context.failed(e);
+        }
+    }
+
+    private static V2Response requireSuccess(V2Response response) {
+        if (response.status() == OK || response.status() == CREATED) return response;
+        throw V2Context.failed(parseError(response));
+    }
+
+    /** Why members refuse something, in their words. */
+    static V2Exception parseError(V2Response response) {
+        try {
+            return V2Client.read(
+                    response,
+                    json -> {
+                        List<String> message = new ArrayList<>();
+                        readField(json, "message", () -> message.add(json.string()));
+                        return new V2Exception(
+                                Stage.RECEIVED, ByteStrings.encodeUtf8(String.join("", message)));
+                    });
+        } catch (V2Exception notJson) {
+            return notJson;
+        }
+    }
+
+    private static <T> T read(V2Response response, V2Client.BodyParser<T> parser) {
+        try {
+            return V2Client.read(response, parser);
+        } catch (V2Exception e) {
+            throw V2Context.failed(e);
+        }
+    }
+
+    /** Reads one field of an object, and passes over the others; null is an object without any. */
+    private static void readField(JsonReader json, String field, Runnable parser) {
+        if (json.kind() == JsonReader.Kind.LITERAL) {
+            json.skip();
+            return;
+        }
+        for (boolean hasNext = json.beginObject(); hasNext; hasNext = json.moreFields()) {
+            if (json.name().equals(field)) parser.run();
+            else json.skip();
+        }
+    }
+
+    /** The names in a list of texts, or of objects that have them in a field. */
+    private static List<String> names(JsonReader json, String list, String field) {
+        List<String> names = new ArrayList<>();
+        readField(
+                json,
+                list,
+                () -> {
+                    if (json.kind() == JsonReader.Kind.LITERAL) {
+                        json.skip();
+                        return;
+                    }
+                    for (boolean hasNext = json.beginArray();
+                            hasNext;
+                            hasNext = json.moreElements()) {
+                        if (json.kind() == JsonReader.Kind.STRING) names.add(json.string());
+                        else readField(json, field, () -> names.add(json.string()));
+                    }
+                });
+        return names;
+    }
+
+    private static void writeStrings(JsonWriter json, List<String> values) {
+        json.beginArray();
+        values.forEach(value -> json.value(text(value)));
+        json.endArray();
+    }
+
+    private static String text(String bytes) {
+        return ByteStrings.decodeUtf8(bytes);
+    }
+
+    private static ExitException error(String message) {
+        return new ExitException(V2Context.ERROR, message);
+    }
+}

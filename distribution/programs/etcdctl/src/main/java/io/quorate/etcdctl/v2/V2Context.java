@@ -1,0 +1,233 @@
+package io.quorate.etcdctl.v2;
+
+import io.quorate.api.client.connection.ClientTlsConfig;
+import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.GoUrl;
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.Terminal;
+import io.quorate.etcdctl.connection.CredentialPrompt;
+import io.quorate.etcdctl.connection.SrvDiscovery;
+import io.quorate.etcdctl.v2.V2Client.Options;
+import io.quorate.etcdctl.v2.V2Exception.Stage;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * One run of a command: global flags and variables, the cluster, and how it ends (C2-01, C2-22).
+ */
+final class V2Context {
+    /** Exit codes: a mistake in the line, or what no other code is for. */
+    static final int ERROR = 1;
+
+    /** No member can be reached. */
+    static final int BAD_CONNECTION = 2;
+
+    /** A member refuses. */
+    static final int SERVER_ERROR = 4;
+
+    static final int UNHEALTHY = 5;
+
+    private static final String DEFAULT_ENDPOINTS = "http://127.0.0.1:2379,http://127.0.0.1:4001";
+
+    private final Invocation invocation;
+    private final FlagValues flags;
+
+    V2Context(Invocation invocation) {
+        this.invocation = invocation;
+        this.flags = invocation.flags();
+    }
+
+    Terminal terminal() {
+        return invocation.terminal();
+    }
+
+    FlagValues flags() {
+        return flags;
+    }
+
+    List<String> arguments() {
+        return invocation.arguments();
+    }
+
+    /** For a request with all its tries. */
+    Duration timeout() {
+        return flags.getDuration("total-timeout");
+    }
+
+    // ---- the cluster
+
+    /** The cluster, at the addresses that it has published itself unless {@code --no-sync}. */
+    V2Client connect() {
+        V2Client cluster = connectWithoutSync();
+        if (!flags.getBoolean("no-sync")) sync(cluster);
+        debug("Cluster-Endpoints: " + cluster.endpoints(", "));
+        return cluster;
+    }
+
+    private void sync(V2Client cluster) {
+        debug("start to sync cluster using endpoints(" + cluster.endpoints(",") + ")");
+        try {
+            if (!cluster.sync(timeout())) {
+                terminal().printlnErr("etcd cluster has no published client endpoints.");
+                terminal()
+                        .printlnErr(
+                                "Try '--no-sync' if you want to access non-published client"
+                                        + " endpoints("
+                                        + cluster.endpoints(",")
+                                        + ").");
+                throw new ExitException(SERVER_ERROR, "Error:  client: no endpoints available");
+            }
+        } catch (V2Exception e) {
+            // A server that answers something else may still know keys.
+            if (e.stage() != Stage.RECEIVED) throw failed(BAD_CONNECTION, e);
+        }
+        debug("got endpoints(" + cluster.endpoints(",") + ") after sync");
+    }
+
+    /** The cluster at the addresses that were given. */
+    V2Client connectWithoutSync() {
+        List<String> endpoints = endpoints();
+        Optional<Terminal> debug =
+                flags.getBoolean("debug") ? Optional.of(terminal()) : Optional.empty();
+        return new V2Client(
+                new Options(authorization(), tls(), flags.getDuration("timeout"), debug),
+                endpoints);
+    }
+
+    private void debug(String line) {
+        if (flags.getBoolean("debug")) terminal().printlnErr(line);
+    }
+
+    private List<String> endpoints() {
+        List<String> urls = discovered();
+        if (urls.isEmpty()) {
+            String configured =
+                    firstNonEmpty(
+                            flags.getString("endpoints"),
+                            variable("ETCDCTL_ENDPOINTS"),
+                            flags.getString("endpoint"),
+                            variable("ETCDCTL_ENDPOINT"),
+                            flags.getString("peers"),
+                            variable("ETCDCTL_PEERS"),
+                            DEFAULT_ENDPOINTS);
+            urls = List.of(configured.split(",", -1));
+        }
+        return urls.stream().map(V2Context::toUrl).toList();
+    }
+
+    private static String toUrl(String text) {
+        String url = text.contains("://") ? text : "http://" + text;
+        try {
+            GoUrl parsed = GoUrl.parse(url);
+            if (!parsed.host().isEmpty() || parsed.scheme().startsWith("unix")) return url;
+        } catch (InvalidValueException e) {
+            // Told below.
+        }
+        throw new ExitException(
+                ERROR,
+                "parse " + GoFormat.quote(text) + ": not a URL such as http://127.0.0.1:2379");
+    }
+
+    private List<String> discovered() {
+        String domain = discoveryDomain();
+        if (domain.isEmpty()) return List.of();
+        return SrvDiscovery.endpoints(
+                domain, variable("ETCDCTL_DISCOVERY_SRV_NAME"), insecureDiscovery(), terminal());
+    }
+
+    private String discoveryDomain() {
+        return firstNonEmpty(flags.getString("discovery-srv"), variable("ETCDCTL_DISCOVERY_SRV"));
+    }
+
+    private boolean insecureDiscovery() {
+        return flags.getBoolean("insecure-discovery")
+                || !variable("ETCDCTL_INSECURE_DISCOVERY").isEmpty();
+    }
+
+    private static String firstNonEmpty(String... values) {
+        for (String text : values) {
+            if (!text.isEmpty()) return text;
+        }
+        return "";
+    }
+
+    private String variable(String name) {
+        return invocation.environment().getOrDefault(name, "");
+    }
+
+    private String authorization() {
+        String user = firstNonEmpty(flags.getString("username"), variable("ETCDCTL_USERNAME"));
+        if (user.isEmpty()) return "";
+        String userAndPassword =
+                user.contains(":") ? user : user + ":" + readPassword("Password: ");
+        return "Basic " + Base64.getEncoder().encodeToString(ByteStrings.toArray(userAndPassword));
+    }
+
+    /** Asks for a password. */
+    String readPassword(String prompt) {
+        try {
+            return CredentialPrompt.readPassword(prompt, terminal());
+        } catch (IOException e) {
+            throw new ExitException(ERROR, "Error reading password: " + e.getMessage());
+        }
+    }
+
+    private ClientTlsConfig tls() {
+        String ca = firstNonEmpty(flags.getString("ca-file"), variable("ETCDCTL_CA_FILE"));
+        String certificate =
+                firstNonEmpty(flags.getString("cert-file"), variable("ETCDCTL_CERT_FILE"));
+        String key = firstNonEmpty(flags.getString("key-file"), variable("ETCDCTL_KEY_FILE"));
+        if (certificate.isEmpty() != key.isEmpty()) {
+            throw new ExitException(
+                    ERROR,
+                    "KeyFile and CertFile must both be present[key: "
+                            + key
+                            + ", cert: "
+                            + certificate
+                            + "]");
+        }
+        String domain = insecureDiscovery() ? "" : discoveryDomain();
+        return new ClientTlsConfig(
+                file(ca),
+                file(certificate),
+                file(key),
+                false,
+                domain.isEmpty() ? Optional.empty() : Optional.of(domain));
+    }
+
+    private static Optional<Path> file(String name) {
+        if (name.isEmpty()) return Optional.empty();
+        Path path = Path.of(ByteStrings.decodeUtf8(name));
+        if (Files.isReadable(path)) return Optional.of(path);
+        String reason = Files.exists(path) ? "permission denied" : "no such file or directory";
+        throw new ExitException(ERROR, "open " + name + ": " + reason);
+    }
+
+    // ---- the end
+
+    /** A failed request, as the commands for keys tell it. */
+    static ExitException failed(int code, V2Exception failure) {
+        String detail = failure.detail().isEmpty() ? "" : "\n" + failure.detail();
+        return new ExitException(code, "Error:  " + failure.getMessage() + detail);
+    }
+
+    /** An argument that is missing. */
+    static ExitException missingArgument(String name) {
+        return new ExitException(ERROR, "Error:  " + name + " required");
+    }
+
+    /** A failed request, as the commands for members and users tell it. */
+    static ExitException failed(V2Exception failure) {
+        return new ExitException(ERROR, failure.getMessage());
+    }
+}

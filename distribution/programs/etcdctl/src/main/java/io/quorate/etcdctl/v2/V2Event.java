@@ -1,0 +1,139 @@
+package io.quorate.etcdctl.v2;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.JsonReader;
+import io.quorate.api.common.JsonWriter;
+import io.quorate.etcdctl.v2.HttpExchange.V2Response;
+import io.quorate.etcdctl.v2.V2Exception.Stage;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What {@code /v2/keys} answers: an action and the node it was for. All texts are byte strings.
+ *
+ * @param previousNode the node as it was, if there was one and it changed
+ * @param index of the store when the answer began; 0 where the member does not say
+ */
+record V2Event(String action, Node node, Optional<Node> previousNode, String index) {
+    private static final int OK = 200;
+    private static final int CREATED = 201;
+
+    /**
+     * A key or a directory.
+     *
+     * @param expiration as the member writes it; empty for none
+     * @param ttl in seconds; 0 for none
+     */
+    record Node(
+            String key,
+            boolean directory,
+            String value,
+            List<Node> nodes,
+            long createdIndex,
+            long modifiedIndex,
+            String expiration,
+            long ttl) {}
+
+    /** Reads an answer; an error that the member tells becomes a failure. */
+    static V2Event of(V2Response response) throws V2Exception {
+        if (response.status() != OK && response.status() != CREATED) {
+            String error = V2Client.read(response, V2Event::readError);
+            throw new V2Exception(Stage.RECEIVED, ByteStrings.encodeUtf8(error));
+        }
+        String index = response.headers().getOrDefault("x-etcd-index", "0");
+        return V2Client.read(response, json -> read(json, index));
+    }
+
+    private static String readError(JsonReader json) {
+        String code = "0";
+        String message = "";
+        String cause = "";
+        String index = "0";
+        for (boolean hasNext = json.beginObject(); hasNext; hasNext = json.moreFields()) {
+            switch (json.name()) {
+                case "errorCode" -> code = json.literal();
+                case "message" -> message = json.string();
+                case "cause" -> cause = json.string();
+                case "index" -> index = json.literal();
+                default -> json.skip();
+            }
+        }
+        return code + ": " + message + " (" + cause + ") [" + index + "]";
+    }
+
+    private static V2Event read(JsonReader json, String index) {
+        String action = "";
+        Optional<Node> node = Optional.empty();
+        Optional<Node> previousNode = Optional.empty();
+        for (boolean hasNext = json.beginObject(); hasNext; hasNext = json.moreFields()) {
+            switch (json.name()) {
+                case "action" -> action = json.string();
+                case "node" -> node = Optional.of(node(json));
+                case "prevNode" -> previousNode = Optional.of(node(json));
+                default -> json.skip();
+            }
+        }
+        return new V2Event(
+                action,
+                node.orElseThrow(() -> new IllegalArgumentException("an event without a node")),
+                previousNode,
+                index);
+    }
+
+    private static Node node(JsonReader json) {
+        String key = "";
+        boolean directory = false;
+        String value = "";
+        List<Node> nodes = new ArrayList<>();
+        long createdIndex = 0;
+        long modifiedIndex = 0;
+        String expiration = "";
+        long ttl = 0;
+        for (boolean hasNext = json.beginObject(); hasNext; hasNext = json.moreFields()) {
+            switch (json.name()) {
+                case "key" -> key = ByteStrings.encodeUtf8(json.string());
+                case "dir" -> directory = json.literal().equals("true");
+                case "value" -> value = ByteStrings.encodeUtf8(json.string());
+                case "createdIndex" -> createdIndex = Long.parseLong(json.literal());
+                case "modifiedIndex" -> modifiedIndex = Long.parseLong(json.literal());
+                case "expiration" -> expiration = json.string();
+                case "ttl" -> ttl = Long.parseLong(json.literal());
+                case "nodes" -> {
+                    for (boolean hasNextNode = json.beginArray();
+                            hasNextNode;
+                            hasNextNode = json.moreElements()) {
+                        nodes.add(node(json));
+                    }
+                }
+                default -> json.skip();
+            }
+        }
+        return new Node(key, directory, value, nodes, createdIndex, modifiedIndex, expiration, ttl);
+    }
+
+    boolean isDeletion() {
+        return action.equals("delete");
+    }
+
+    /** As etcd's tool prints it: all fields in its order, without nodes below. */
+    String toJson() {
+        JsonWriter json = JsonWriter.goCompatible().beginObject().name("action").value(action);
+        write(json.name("node"), node);
+        json.name("prevNode");
+        previousNode.ifPresentOrElse(previous -> write(json, previous), json::nullValue);
+        return ByteStrings.encodeUtf8(json.endObject().toString());
+    }
+
+    private static void write(JsonWriter json, Node node) {
+        json.beginObject().name("key").value(ByteStrings.decodeUtf8(node.key()));
+        if (node.directory()) json.name("dir").value(true);
+        json.name("value").value(ByteStrings.decodeUtf8(node.value())).name("nodes").nullValue();
+        json.name("createdIndex").value(node.createdIndex());
+        json.name("modifiedIndex").value(node.modifiedIndex());
+        if (!node.expiration().isEmpty()) json.name("expiration").value(node.expiration());
+        if (node.ttl() != 0) json.name("ttl").value(node.ttl());
+        json.endObject();
+    }
+}

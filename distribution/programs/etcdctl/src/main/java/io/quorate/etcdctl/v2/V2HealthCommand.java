@@ -1,0 +1,128 @@
+package io.quorate.etcdctl.v2;
+
+import io.quorate.api.common.JsonReader;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.Terminal;
+
+import java.time.Duration;
+import java.util.List;
+
+/** {@code cluster-health} (C2-19). */
+final class V2HealthCommand {
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
+
+    private final V2Context context;
+    private final V2Client cluster;
+    private final Terminal terminal;
+
+    private V2HealthCommand(V2Context context) {
+        this.context = context;
+        this.cluster = context.connectWithoutSync();
+        this.terminal = context.terminal();
+    }
+
+    static Command command() {
+        return Command.leaf(
+                "cluster-health",
+                "check the health of the etcd cluster",
+                V2HealthCommand::run,
+                Flag.bool("forever", "forever check the health every 10 second until CTRL+C")
+                        .withShorthand("f"));
+    }
+
+    private static void run(Invocation invocation) {
+        boolean forever = invocation.flags().getBoolean("forever");
+        V2HealthCommand health = new V2HealthCommand(new V2Context(invocation));
+        List<V2Member> members = health.members();
+        if (!forever) {
+            if (health.check(members)) return;
+            throw ExitException.silently(V2Context.UNHEALTHY);
+        }
+        try (var _ = new ExitOnSignal(invocation.terminal())) {
+            while (true) {
+                health.check(members);
+                invocation.terminal().println("\nnext check after 10 second...\n");
+                invocation.terminal().flush();
+                pause();
+            }
+        }
+    }
+
+    private static void pause() {
+        try {
+            Thread.sleep(CHECK_INTERVAL);
+        } catch (InterruptedException e) {
+            throw ExitException.silently(ExitException.SUCCESS);
+        }
+    }
+
+    private List<V2Member> members() {
+        try {
+            return V2Member.list(cluster, context.timeout());
+        } catch (V2Exception e) {
+            terminal.println("cluster may be unhealthy: failed to list members");
+            throw V2Context.failed(V2Context.SERVER_ERROR, e);
+        }
+    }
+
+    /** Whether all members are healthy. */
+    private boolean check(List<V2Member> members) {
+        long healthy = members.stream().filter(this::isHealthy).count();
+        boolean allHealthy = healthy == members.size();
+        terminal.println(
+                "cluster is "
+                        + (allHealthy ? "healthy" : healthy == 0 ? "unavailable" : "degraded"));
+        return allHealthy;
+    }
+
+    private boolean isHealthy(V2Member member) {
+        String label = "member " + member.id();
+        if (member.clientUrls().isEmpty()) {
+            terminal.println(label + " is unreachable: no available published client urls");
+            return false;
+        }
+        for (String url : member.clientUrls()) {
+            try {
+                boolean healthy = V2Client.read(cluster.health(url), V2HealthCommand::parseHealth);
+                terminal.println(
+                        healthy
+                                ? label + " is healthy: got healthy result from " + url
+                                : label + " is unhealthy: got unhealthy result from " + url);
+                return healthy;
+            } catch (V2Exception e) {
+                terminal.println(
+                        "failed to check the health of "
+                                + label
+                                + " on "
+                                + url
+                                + ": Get \""
+                                + url
+                                + "/health\": "
+                                + e.getMessage());
+            }
+        }
+        terminal.println(
+                label
+                        + " is unreachable: ["
+                        + String.join(" ", member.clientUrls())
+                        + "] are all unreachable");
+        return false;
+    }
+
+    /** Servers before 3.3 say it without quotes. */
+    private static boolean parseHealth(JsonReader json) {
+        boolean healthy = false;
+        for (boolean hasNext = json.beginObject(); hasNext; hasNext = json.moreFields()) {
+            if (!json.name().equals("health")) {
+                json.skip();
+            } else {
+                boolean quoted = json.kind() == JsonReader.Kind.STRING;
+                healthy = (quoted ? json.string() : json.literal()).equals("true");
+            }
+        }
+        return healthy;
+    }
+}

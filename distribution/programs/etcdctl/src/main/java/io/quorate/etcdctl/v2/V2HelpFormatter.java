@@ -1,0 +1,109 @@
+package io.quorate.etcdctl.v2;
+
+import io.quorate.api.common.GoFormat;
+import io.quorate.cli.Command;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagType;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The help texts of the v2 tool.
+ *
+ * @param root with all its commands
+ */
+record V2HelpFormatter(Command root, String version) {
+
+    /** What two columns show of a thing, and what it is for. */
+    private record Row(String name, String text) {}
+
+    /** The help of the tool itself. */
+    String rootHelp(List<Flag> flags) {
+        StringBuilder out = new StringBuilder();
+        section(out, "NAME", root.name() + " - " + root.summary());
+        section(
+                out,
+                "USAGE",
+                root.name() + " [global options] command [command options] [arguments...]");
+        section(out, "VERSION", version);
+        List<Row> commands = new ArrayList<>(rows(root));
+        commands.add(new Row("help, h", "Shows a list of commands or help for one command"));
+        section(out, "COMMANDS", columns(commands));
+        section(out, "GLOBAL OPTIONS", columns(flags.stream().map(V2HelpFormatter::row).toList()));
+        return out.toString();
+    }
+
+    /**
+     * The help of a command.
+     *
+     * @param path its name with those before it
+     */
+    String of(Command command, String path) {
+        StringBuilder out = new StringBuilder();
+        section(out, "NAME", path + " - " + command.summary());
+        String options = command.flags().isEmpty() ? "" : " [command options]";
+        boolean hasSubcommands = !command.children().isEmpty();
+        section(
+                out,
+                "USAGE",
+                hasSubcommands
+                        ? path + " command [command options] [arguments...]"
+                        : (path + options + command.use().substring(command.name().length())));
+        if (!command.description().isEmpty()) section(out, "DESCRIPTION", command.description());
+        if (hasSubcommands) section(out, "COMMANDS", columns(rows(command)));
+        if (!command.flags().isEmpty()) {
+            section(
+                    out,
+                    "OPTIONS",
+                    columns(command.flags().stream().map(V2HelpFormatter::row).toList()));
+        }
+        return out.toString();
+    }
+
+    private static void section(StringBuilder out, String heading, String text) {
+        if (!out.isEmpty()) out.append('\n');
+        out.append(heading).append(":\n");
+        text.lines().forEach(line -> out.append(line.isEmpty() ? "" : "   " + line).append('\n'));
+    }
+
+    private static List<Row> rows(Command parent) {
+        return parent.children().stream()
+                .map(command -> new Row(command.name(), command.summary()))
+                .toList();
+    }
+
+    private static Row row(Flag flag) {
+        String value = flag.type() == FlagType.BOOL ? "" : " value";
+        String name = dashed(flag.name()) + value;
+        if (!flag.shorthand().isEmpty()) name += ", " + dashed(flag.shorthand()) + value;
+        return new Row(name, flag.usage() + defaultSuffix(flag));
+    }
+
+    private static String dashed(String name) {
+        return (name.length() == 1 ? "-" : "--") + name;
+    }
+
+    private static String defaultSuffix(Flag flag) {
+        return switch (flag.type()) {
+            case BOOL, STRINGS -> "";
+            case STRING ->
+                    flag.defaultValue().isEmpty()
+                            ? ""
+                            : " (default: " + GoFormat.quote(flag.defaultValue()) + ")";
+            case INT, UINT, DURATION -> " (default: " + flag.defaultValue() + ")";
+        };
+    }
+
+    private static String columns(List<Row> rows) {
+        int width = rows.stream().mapToInt(row -> row.name().length()).max().orElse(0) + 2;
+        StringBuilder out = new StringBuilder();
+        for (Row row : rows) {
+            out.append(row.name())
+                    .append(" ".repeat(width - row.name().length()))
+                    .append(row.text())
+                    .append('\n');
+        }
+        return out.toString();
+    }
+}

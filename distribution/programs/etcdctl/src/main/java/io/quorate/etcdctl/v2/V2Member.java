@@ -1,0 +1,71 @@
+package io.quorate.etcdctl.v2;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.JsonReader;
+import io.quorate.etcdctl.v2.HttpExchange.V2Response;
+import io.quorate.etcdctl.v2.V2Exception.Stage;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A member as {@code /v2/members} tells of it.
+ *
+ * @param id in hexadecimal digits
+ * @param name empty until it has started
+ */
+record V2Member(String id, String name, List<String> peerUrls, List<String> clientUrls) {
+    static final String PATH = "/v2/members";
+    private static final int OK = 200;
+
+    /** All members. */
+    static List<V2Member> list(V2Client cluster, Duration timeout) throws V2Exception {
+        V2Response response = requireOk(cluster.send(V2Request.get(PATH), timeout));
+        return V2Client.read(response, V2Member::readAll);
+    }
+
+    /** The member that leads. */
+    static V2Member leader(V2Client cluster, Duration timeout) throws V2Exception {
+        V2Response response = requireOk(cluster.send(V2Request.get(PATH + "/leader"), timeout));
+        return V2Client.read(response, V2Member::read);
+    }
+
+    private static V2Response requireOk(V2Response response) throws V2Exception {
+        if (response.status() == OK) return response;
+        throw new V2Exception(Stage.RECEIVED, "unexpected status code " + response.status());
+    }
+
+    private static List<V2Member> readAll(JsonReader json) {
+        List<V2Member> members = new ArrayList<>();
+        for (boolean hasNext = json.beginObject(); hasNext; hasNext = json.moreFields()) {
+            if (!json.name().equals("members")) {
+                json.skip();
+                continue;
+            }
+            for (boolean hasNextMember = json.beginArray();
+                    hasNextMember;
+                    hasNextMember = json.moreElements()) {
+                members.add(read(json));
+            }
+        }
+        return members;
+    }
+
+    static V2Member read(JsonReader json) {
+        String id = "";
+        String name = "";
+        List<String> peerUrls = List.of();
+        List<String> clientUrls = List.of();
+        for (boolean hasNext = json.beginObject(); hasNext; hasNext = json.moreFields()) {
+            switch (json.name()) {
+                case "id" -> id = json.string();
+                case "name" -> name = ByteStrings.encodeUtf8(json.string());
+                case "peerURLs" -> peerUrls = V2Client.readStrings(json);
+                case "clientURLs" -> clientUrls = V2Client.readStrings(json);
+                default -> json.skip();
+            }
+        }
+        return new V2Member(id, name, peerUrls, clientUrls);
+    }
+}

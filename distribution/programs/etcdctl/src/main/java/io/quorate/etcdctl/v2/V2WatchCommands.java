@@ -1,0 +1,144 @@
+package io.quorate.etcdctl.v2;
+
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.terminal.Terminal;
+import io.quorate.etcdctl.util.ChildProcess;
+import io.quorate.etcdctl.v2.HttpExchange.V2Response;
+import io.quorate.etcdctl.v2.V2Request.Parameters;
+
+import java.util.List;
+import java.util.Map;
+
+/** {@code watch} and {@code exec-watch} (C2-13, C2-14). */
+final class V2WatchCommands {
+    private static final Flag AFTER_INDEX =
+            Flag.integer("after-index", "watch after the given index");
+
+    private final V2Client cluster;
+    private final String key;
+    private final boolean recursive;
+    private long waitIndex;
+
+    private V2WatchCommands(Invocation invocation, V2Client cluster, String key) {
+        this.cluster = cluster;
+        this.key = key;
+        this.recursive = invocation.flags().getBoolean("recursive");
+        long after = invocation.flags().getLong(AFTER_INDEX.name());
+        this.waitIndex = after > 0 ? after + 1 : 0;
+    }
+
+    static List<Command> commands() {
+        return List.of(
+                Command.leaf(
+                        "watch <key>",
+                        "watch a key for changes",
+                        V2WatchCommands::watch,
+                        Flag.bool("forever", "forever watch a key until CTRL+C").withShorthand("f"),
+                        AFTER_INDEX,
+                        Flag.bool("recursive", "returns all values for key and child keys")
+                                .withShorthand("r")),
+                Command.leaf(
+                        "exec-watch <key> <command> [args...]",
+                        "watch a key for changes and exec an executable",
+                        V2WatchCommands::execWatch,
+                        AFTER_INDEX,
+                        Flag.bool("recursive", "watch all values for key and child keys")
+                                .withShorthand("r")));
+    }
+
+    private static void watch(Invocation invocation) {
+        V2Context context = new V2Context(invocation);
+        V2Client cluster = context.connect();
+        if (invocation.arguments().isEmpty()) throw V2Context.missingArgument("key");
+        V2WatchCommands watch =
+                new V2WatchCommands(invocation, cluster, invocation.arguments().getFirst());
+        Terminal terminal = invocation.terminal();
+        boolean forever = invocation.flags().getBoolean("forever");
+        try (var _ = new ExitOnSignal(terminal)) {
+            do {
+                V2Event event = watch.nextKeyEvent();
+                if (watch.recursive) {
+                    terminal.println("[" + event.action() + "] " + event.node().key());
+                }
+                V2KeyCommands.print(context, event);
+                terminal.flush();
+            } while (forever);
+        }
+    }
+
+    private V2Event nextKeyEvent() {
+        V2Event event = nextEvent();
+        while (event.node().directory()) event = nextEvent();
+        return event;
+    }
+
+    /** The next event, however long it takes. */
+    private V2Event nextEvent() {
+        Parameters query =
+                new Parameters()
+                        .with("recursive", recursive)
+                        .with("wait", true)
+                        .with("waitIndex", waitIndex);
+        V2Request request = V2Request.get(query.appendTo(V2KeyCommands.path(key)));
+        try {
+            V2Response response = cluster.sendWithoutTimeout(request);
+            // A member that stops ends the answer before it has begun.
+            while (response.body().isEmpty()) response = cluster.sendWithoutTimeout(request);
+            V2Event event = V2Event.of(response);
+            waitIndex = event.node().modifiedIndex() + 1;
+            return event;
+        } catch (V2Exception e) {
+            throw V2Context.failed(V2Context.SERVER_ERROR, e);
+        }
+    }
+
+    // ---- exec-watch
+
+    private static void execWatch(Invocation invocation) {
+        V2Context context = new V2Context(invocation);
+        V2Client cluster = context.connect();
+        List<String> args = invocation.arguments();
+        int commandIndex = args.size() > 1 && args.get(1).equals("--") ? 2 : 1;
+        if (args.size() <= commandIndex) throw V2Context.missingArgument("key and command to exec");
+        V2WatchCommands watch = new V2WatchCommands(invocation, cluster, args.getFirst());
+        try (var _ = new ExitOnSignal(invocation.terminal())) {
+            while (true) {
+                V2Event event = watch.nextEvent();
+                if (event.node().directory()) {
+                    invocation
+                            .terminal()
+                            .printlnErr("Ignored dir " + event.node().key() + " change");
+                    continue;
+                }
+                // The next event does not wait for the command.
+                Thread.ofVirtual()
+                        .start(() ->
+                                run(
+                                        args.subList(commandIndex, args.size()),
+                                        event,
+                                        invocation.terminal()));
+            }
+        }
+    }
+
+    private static void run(List<String> command, V2Event event, Terminal terminal) {
+        try {
+            ChildProcess.run(
+                    command,
+                    Map.of(
+                            "ETCD_WATCH_ACTION",
+                            event.action(),
+                            "ETCD_WATCH_MODIFIED_INDEX",
+                            Long.toString(event.node().modifiedIndex()),
+                            "ETCD_WATCH_KEY",
+                            event.node().key(),
+                            "ETCD_WATCH_VALUE",
+                            event.node().value()));
+        } catch (ChildProcess.ExecException e) {
+            terminal.printlnErr(e.getMessage());
+            Runtime.getRuntime().halt(V2Context.ERROR);
+        }
+    }
+}

@@ -1,0 +1,62 @@
+package io.quorate.etcdctl.command.check;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.proto.DowngradeInfo;
+import io.quorate.api.proto.EtcdRelease;
+import io.quorate.api.proto.StatusResponse;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/** What the check makes of the members' accounts. MixedLifeTest runs it at a live cluster. */
+final class MigrationCheckTest {
+    @Test
+    void quorateWithOneSupportedEtcdVersionPasses() {
+        assertEquals(
+                List.of(),
+                problems(status("3.5.34"), status("3.5.37"), status(EtcdRelease.VERSION)));
+    }
+
+    @Test
+    void eachProblemIncludesRemedy() {
+        assertSingleProblem("upgrade it to 3.6.14", status("3.6.5"));
+        assertSingleProblem("only 3.5 to 3.7", status("3.4.23"));
+        assertSingleProblem("only 3.5 to 3.7", status("3.8.0-alpha.0"));
+        assertSingleProblem("finish the upgrade", status("3.5.37"), status("3.6.17"));
+        assertSingleProblem("restore the majority", status("3.6.17").setLeader(0));
+        assertSingleProblem(
+                "alarm disarm", status("3.6.17").addErrors("memberID:1 alarm:NOSPACE "));
+        assertSingleProblem(
+                "downgrade cancel",
+                status("3.6.17").setDowngradeInfo(DowngradeInfo.newBuilder().setEnabled(true)));
+    }
+
+    @Test
+    void unixSocketPeerUrlIsReported() {
+        assertTrue(MigrationCheck.checkPeerUrl("https://etcd-1.example:2380").isEmpty());
+        assertTrue(MigrationCheck.checkPeerUrl("http://[::1]:2380").isEmpty());
+        assertTrue(MigrationCheck.checkPeerUrl("http://etcd_1:2380").isEmpty());
+        assertTrue(MigrationCheck.checkPeerUrl("unix://etcd:2380").isPresent());
+    }
+
+    private static void assertSingleProblem(String expected, StatusResponse.Builder... members) {
+        List<String> problems = problems(members);
+        assertTrue(
+                problems.size() == 1 && problems.getFirst().contains(expected), problems::toString);
+    }
+
+    private static StatusResponse.Builder status(String version) {
+        return StatusResponse.newBuilder().setVersion(version).setLeader(1);
+    }
+
+    private static List<String> problems(StatusResponse.Builder... members) {
+        return MigrationCheck.findProblems(
+                Stream.of(members)
+                        .map(status -> new MigrationCheck.MemberStatus("m", "", status.build()))
+                        .toList());
+    }
+}

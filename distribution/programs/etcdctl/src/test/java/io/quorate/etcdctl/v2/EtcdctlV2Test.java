@@ -1,0 +1,188 @@
+package io.quorate.etcdctl.v2;
+
+import static io.quorate.etcdctl.v2.FakeMember.ok;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.cli.terminal.Terminal;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What the v2 tool refuses before it asks a cluster, in the words of etcd 3.4's, and what it does
+ * with answers that a healthy member does not give. {@code distribution/testing/e2e} runs it beside
+ * the real one.
+ */
+final class EtcdctlV2Test {
+    private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream err = new ByteArrayOutputStream();
+
+    private int run(String endpoints, String line) {
+        out.reset();
+        err.reset();
+        var terminal = new Terminal(new ByteArrayInputStream(new byte[0]), out, err);
+        Map<String, String> environment = Map.of("ETCDCTL_ENDPOINTS", endpoints);
+        return EtcdctlV2.run(terminal, environment, List.of(line.split(" ")));
+    }
+
+    private String out() {
+        return ByteStrings.decodeUtf8(ByteStrings.of(out.toByteArray()));
+    }
+
+    private String err() {
+        return ByteStrings.decodeUtf8(ByteStrings.of(err.toByteArray()));
+    }
+
+    @ParameterizedTest
+    @Tag("C2-01")
+    @Tag("C2-22")
+    @Tag("C2-25")
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "list|3|No help topic for 'list'",
+                "remove x|3|No help topic for 'remove'",
+                "member remvoe|3|No help topic for 'remvoe'",
+                "set --ttl x /a 1|1|invalid value \"x\" for flag -ttl: parse error",
+                "get /a --quorum=maybe|1|invalid boolean value \"maybe\" for -quorum: parse error",
+                "set --nope /a 1|1|flag provided but not defined: -nope",
+                "--timeout x get /a|1|invalid value \"x\" for flag -timeout: parse error",
+                "--cert-file /nowhere get /a|1|KeyFile and CertFile must both be present[key: ,"
+                        + " cert: /nowhere]",
+                "--ca-file /nowhere get /a|1|open /nowhere: no such file or directory",
+                "--endpoints http:// get /a|1|parse \"http://\": not a URL such as"
+                        + " http://127.0.0.1:2379",
+                "member list x|1|No arguments accepted",
+                "member add n|1|Provide a name and a single member peerURL",
+                "member remove|1|Provide a single member ID",
+                "user add|1|Please provide a username",
+                "user grant alice|1|No roles specified; please use `--roles`",
+                "role grant r|1|No path specified; please use `--path`",
+                "role grant r --path a/../b --read|1|Not canonical path; please use `--path=/b`",
+                "role grant r --path /a|1|Please specify exactly one of --read, --write or"
+                        + " --readwrite"
+            })
+    void invalidArgumentsFailWithEtcdctlMessageAndExitCode(String line, int code, String message) {
+        assertEquals(code, run("http://127.0.0.1:1", line));
+        assertEquals(message + "\n", err());
+    }
+
+    @Test
+    @Tag("C2-02")
+    void requestsGoToAdvertisedClientUrls() {
+        String node = "{\"action\":\"get\",\"node\":{\"key\":\"/a\",\"value\":\"1\"}}";
+        try (var advertised = new FakeMember(request -> ok(node));
+                var seed = new FakeMember(request -> ok(members(advertised.url())))) {
+            assertEquals(0, run(seed.url(), "get /a"), this::err);
+            assertEquals("1\n", out());
+            assertEquals(List.of("GET /v2/members"), seed.requests());
+            assertEquals(
+                    List.of("GET /v2/keys/a?quorum=false&recursive=false&sorted=false"),
+                    advertised.requests());
+            assertEquals(4, run(seed.url(), "--no-sync get /a"), this::out);
+            assertTrue(err().startsWith("Error:  client: response is invalid json."), err());
+        }
+    }
+
+    private static String members(String url) {
+        return "{\"members\":[{\"id\":\"1\",\"name\":\"m\",\"peerURLs\":[],\"clientURLs\":[\"%s\"]}]}"
+                .formatted(url);
+    }
+
+    @Test
+    @Tag("C2-16")
+    void memberAddPrintsStartupVariables() {
+        String added =
+                "{\"id\":\"b\",\"name\":\"\",\"peerURLs\":[\"http://n:1\"],\"clientURLs\":[]}";
+        String existing =
+                "{\"id\":\"a\",\"name\":\"m\",\"peerURLs\":[\"http://o:1\"],\"clientURLs\":[]}";
+        String both = ok("{\"members\":[" + existing + "," + added + "]}");
+        try (var member =
+                new FakeMember(request ->
+                        request.startsWith("POST")
+                                ? ok(added).replace("200 OK", "201 Created")
+                                : both)) {
+            assertEquals(0, run(member.url(), "--no-sync member add new http://n:1"), this::err);
+            assertEquals(
+                    """
+                    Added member named new with ID b to cluster
+
+                    ETCD_NAME="new"
+                    ETCD_INITIAL_CLUSTER="m=http://o:1,new=http://n:1"
+                    ETCD_INITIAL_CLUSTER_STATE="existing"
+                    """,
+                    out());
+            assertEquals(
+                    "POST /v2/members {\"peerURLs\":[\"http://n:1\"]}",
+                    member.requests().getFirst());
+        }
+    }
+
+    /** A member that went away may have done it; done once more, there were two keys. */
+    @Test
+    void nonIdempotentRequestIsNotRetried() {
+        try (var first = new FakeMember(request -> "");
+                var second = new FakeMember(request -> "")) {
+            String both = first.url() + "," + second.url();
+            assertEquals(4, run(both, "--no-sync mk --in-order /q job"));
+            assertEquals("Error:  EOF\n", err());
+            assertEquals(1, first.requests().size() + second.requests().size());
+            assertEquals(4, run(both, "--no-sync get /q"));
+            assertEquals(3, first.requests().size() + second.requests().size());
+            assertTrue(err().contains("; error #1: EOF\n"), err());
+        }
+    }
+
+    @Test
+    void chunkedResponseIsDecodedAndTruncatedOrMalformedResponseFails() {
+        String head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
+        String firstChunk = chunk("{\"action\":\"get\",\"node\":{\"k");
+        String lastChunk = chunk("ey\":\"/a\",\"value\":\"\u00fc\"}}\n") + "0\r\n\r\n";
+        try (var complete = new FakeMember(request -> head + firstChunk + lastChunk);
+                var truncated = new FakeMember(request -> head + firstChunk);
+                var garbage = new FakeMember(request -> "SSH-2.0-OpenSSH_9.2\r\n")) {
+            assertEquals(0, run(complete.url(), "--no-sync get /a"), this::err);
+            assertEquals("\u00fc\n", out());
+            assertEquals(4, run(truncated.url(), "--no-sync get /a"));
+            assertTrue(err().contains("error #0: EOF\n"), err());
+            assertEquals(4, run(garbage.url(), "--no-sync get /a"));
+            assertTrue(err().contains("malformed HTTP response \"SSH-2.0-OpenSSH_9.2\""), err());
+        }
+    }
+
+    private static String chunk(String text) {
+        int length = text.getBytes(StandardCharsets.UTF_8).length;
+        return Integer.toHexString(length) + ";x=y\r\n" + text + "\r\n";
+    }
+
+    @Test
+    @Tag("C2-13")
+    void watchResumesAfterLastSeenIndex() {
+        try (var member =
+                new FakeMember(request ->
+                        request.contains("waitIndex=0")
+                                ? "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"
+                                : ok(
+                                        "{\"action\":\"set\",\"node\":{\"key\":\"/d\",\"dir\":%s,\"modifiedIndex\":7}}"
+                                                .formatted(request.endsWith("waitIndex=6"))))) {
+            assertEquals(0, run(member.url(), "--no-sync watch -r --after-index 5 /d"), this::err);
+            assertEquals("[set] /d\n\n", out());
+            assertEquals(
+                    List.of(
+                            "GET /v2/keys/d?recursive=true&wait=true&waitIndex=6",
+                            "GET /v2/keys/d?recursive=true&wait=true&waitIndex=8"),
+                    member.requests());
+        }
+    }
+}

@@ -1,0 +1,91 @@
+package io.quorate.etcdctl.v2;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.UnaryOperator;
+
+/**
+ * A member that answers what it is told to, byte for byte. An empty answer ends the connection, as
+ * a member that stops does.
+ */
+final class FakeMember implements AutoCloseable {
+    private final ServerSocket listener;
+    private final UnaryOperator<String> responses;
+    private final List<String> requests = new CopyOnWriteArrayList<>();
+
+    /**
+     * @param responses by the first line of a request without its version
+     */
+    FakeMember(UnaryOperator<String> responses) {
+        this.responses = responses;
+        try {
+            listener = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        Thread.ofVirtual().start(this::serve);
+    }
+
+    /** A whole answer with its length. */
+    static String ok(String body) {
+        int length = body.getBytes(StandardCharsets.UTF_8).length;
+        return "HTTP/1.1 200 OK\r\nX-Etcd-Index: 9\r\nContent-Length: "
+                + length
+                + "\r\n\r\n"
+                + body;
+    }
+
+    String url() {
+        return "http://127.0.0.1:" + listener.getLocalPort();
+    }
+
+    /** What it was asked, each with its body behind a space. */
+    List<String> requests() {
+        return requests;
+    }
+
+    private void serve() {
+        try {
+            while (true) {
+                try (Socket socket = listener.accept()) {
+                    respond(socket);
+                }
+            }
+        } catch (IOException closed) {
+            return;
+        }
+    }
+
+    private void respond(Socket socket) throws IOException {
+        var in =
+                new BufferedReader(
+                        new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
+        String requestLine = in.readLine();
+        int length = 0;
+        for (String line = in.readLine(); !line.isEmpty(); line = in.readLine()) {
+            if (line.startsWith("Content-Length: ")) length = Integer.parseInt(line.substring(16));
+        }
+        char[] body = new char[length];
+        for (int read = 0; read < length; ) read += in.read(body, read, length - read);
+        String request = requestLine.replace(" HTTP/1.1", "");
+        requests.add((request + " " + new String(body)).strip());
+        socket.getOutputStream().write(responses.apply(request).getBytes(StandardCharsets.UTF_8));
+    }
+
+    @Override
+    public void close() {
+        try {
+            listener.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,31 @@
+package io.quorate.etcdctl.v2;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.fuzz.FuzzTarget;
+
+import java.util.List;
+import java.util.Map;
+
+/** Fuzz target for the responses of the v2 API. */
+class V2ResponseFuzzTest {
+    /** The first byte selects an event, an error or a member. */
+    @FuzzTarget(rejects = V2Exception.class)
+    void response(byte[] input) throws V2Exception {
+        if (input.length == 0) return;
+        int status = input[0] == 'e' ? 404 : 200;
+        var answer =
+                new HttpExchange.V2Response(status, Map.of(), ByteStrings.of(input).substring(1));
+        if (input[0] == 'm') V2Client.read(answer, V2Member::read);
+        else V2Event.of(answer).toJson();
+    }
+
+    static List<String> responseSeeds() {
+        return List.of(
+                """
+                k{"action":"get","node":{"key":"/d","dir":true,"nodes":[{"key":"/d/a","value":"b",
+                "createdIndex":1,"modifiedIndex":2,"expiration":"2100-01-01T00:00:00Z","ttl":5}]},
+                "prevNode":{"key":"/d"}}
+                """,
+                "m{\"id\":\"a1\",\"name\":\"a\",\"peerURLs\":[\"http://a:1\"],\"clientURLs\":null}");
+    }
+}

@@ -1,0 +1,49 @@
+package io.quorate.etcdutl;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.GoFormat;
+import io.quorate.cli.terminal.Terminal;
+
+import java.time.Clock;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+
+/**
+ * What the tool does, on standard error, as etcd's tool tells it: time, level, place, message and
+ * fields, with tabs between them.
+ *
+ * @param caller of the code that tells
+ */
+record ConsoleLog(Terminal terminal, Clock clock, String caller)
+        implements BiConsumer<String, Map<String, Object>> {
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ssXXX");
+
+    @Override
+    public void accept(String message, Map<String, Object> fields) {
+        Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
+        String formatted =
+                fields.entrySet().stream()
+                        .map(field -> "\"" + field.getKey() + "\": " + value(field.getValue()))
+                        .collect(Collectors.joining(", ", "{", "}"));
+        terminal.printlnErr(
+                TIME.format(now.atZone(ZoneId.systemDefault()))
+                        + "\tinfo\t"
+                        + caller
+                        + "\t"
+                        + message
+                        + "\t"
+                        + formatted);
+    }
+
+    private static String value(Object value) {
+        return value instanceof Number
+                ? value.toString()
+                : GoFormat.quote(ByteStrings.encodeUtf8(value.toString()));
+    }
+}

@@ -1,0 +1,39 @@
+package io.quorate.etcdutl;
+
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.engine.server.offline.OfflineState;
+
+/** {@code defrag} (UT-06). */
+final class DefragCommand {
+    private static final String DATA_DIR = "data-dir";
+
+    private DefragCommand() {}
+
+    static Command command(Installation installation) {
+        return Command.leaf(
+                "defrag",
+                "Defragments the storage of the etcd",
+                RequiredArguments.flags(invocation -> defrag(invocation, installation), DATA_DIR),
+                Flag.string(
+                        DATA_DIR, "Required. Defragments a data directory not in use by etcd."));
+    }
+
+    private static void defrag(Invocation invocation, Installation installation) {
+        String dataDir = invocation.flags().getString(DATA_DIR);
+        OfflineErrors.translate(
+                "Failed to defragment etcd data[" + dataDir + "] (",
+                ")",
+                () -> {
+                    try (OfflineState state =
+                            OfflineState.open(
+                                    SnapshotCommands.path(dataDir),
+                                    installation.pluginsDirectory(),
+                                    StorageFlags.settings(installation),
+                                    invocation.flags().getDuration(Etcdutl.TIMEOUT))) {
+                        state.store().defragment();
+                    }
+                });
+    }
+}

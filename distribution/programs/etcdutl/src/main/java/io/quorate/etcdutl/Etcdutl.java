@@ -1,0 +1,80 @@
+package io.quorate.etcdutl;
+
+import io.quorate.cli.CliDialect;
+import io.quorate.cli.Command;
+import io.quorate.cli.Program;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagType;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.Terminal;
+import io.quorate.engine.node.config.ServerVersion;
+
+import java.util.List;
+import java.util.Map;
+
+/** The tool with all its commands (UT-*). */
+final class Etcdutl {
+    /** The flag for the output format. */
+    static final String WRITE_OUT = "write-out";
+
+    /** The flag for how long to wait for a lock. */
+    static final String TIMEOUT = "timeout";
+
+    private final Program program;
+
+    Etcdutl(Terminal terminal, Map<String, String> environment, Installation installation) {
+        Command root =
+                Command.parent(
+                                "etcdutl",
+                                "An administrative command line tool for etcd3.",
+                                "",
+                                BackupCommand.command(installation),
+                                CompletionCommand.command(),
+                                DefragCommand.command(installation),
+                                HashKvCommand.command(installation),
+                                MigrateCommand.command(installation),
+                                SnapshotCommands.command(installation),
+                                Command.leaf(
+                                        "version",
+                                        "Prints the version of etcdutl",
+                                        invocation -> printVersion(invocation.terminal())))
+                        .withPersistentFlags(
+                                Flag.of(
+                                        TIMEOUT,
+                                        FlagType.DURATION,
+                                        "10s",
+                                        "time to wait to obtain a file lock on db file, 0 to block"
+                                                + " indefinitely"),
+                                Flag.of(
+                                                WRITE_OUT,
+                                                FlagType.STRING,
+                                                "simple",
+                                                "set the output format (fields, json, protobuf,"
+                                                        + " simple, table)")
+                                        .withShorthand("w")
+                                        .withChoices(
+                                                "fields", "json", "protobuf", "simple", "table"));
+        program = new Program(root, List.of(), "", CliDialect.ETCDUTL, terminal, environment);
+    }
+
+    /**
+     * Runs one command line.
+     *
+     * @param args what was typed after the tool's name, byte strings
+     * @return the exit code
+     */
+    int run(List<String> args) {
+        return program.run(args);
+    }
+
+    private static void printVersion(Terminal terminal) {
+        terminal.println("etcdutl version: " + ServerVersion.ETCD);
+        int end = ServerVersion.ETCD.lastIndexOf('.');
+        terminal.println("API version: " + ServerVersion.ETCD.substring(0, end));
+    }
+
+    /** A failure that ends the tool with exit code 1. */
+    static ExitException failure(String message) {
+        return new ExitException(ExitException.ERROR, message);
+    }
+}

@@ -1,0 +1,32 @@
+package io.quorate.etcdutl;
+
+import io.quorate.cli.Program;
+import io.quorate.cli.system.DistributionConfig;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.Terminal;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** The process. */
+public final class Main {
+    private Main() {}
+
+    /**
+     * Runs one command line and ends the process with its exit code.
+     *
+     * @param arguments what was typed after the tool's name
+     */
+    public static void main(String[] arguments) {
+        Optional<Path> home = Optional.ofNullable(System.getProperty("quorate.home")).map(Path::of);
+        try {
+            Installation installation = new Installation(home, DistributionConfig.load(home));
+            Etcdutl tool = new Etcdutl(Terminal.ofProcess(), System.getenv(), installation);
+            System.exit(tool.run(Program.rawArguments(arguments)));
+        } catch (IOException e) {
+            System.err.println("Error: " + e.getMessage());
+            System.exit(ExitException.ERROR);
+        }
+    }
+}

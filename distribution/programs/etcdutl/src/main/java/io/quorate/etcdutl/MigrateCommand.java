@@ -1,0 +1,201 @@
+package io.quorate.etcdutl;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.ValidatingAction;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.flag.UsageException;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.engine.formats.bbolt.SnapshotExporter;
+import io.quorate.engine.server.offline.KeyMigration;
+import io.quorate.engine.server.offline.OfflineState;
+import io.quorate.engine.server.offline.StorageMigration;
+import io.quorate.spi.storage.ReadView;
+
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * {@code migrate} (UT-08), and two of our own: with {@code --into} a copy of the data for other
+ * storage plugins, with {@code --v2-keys} what {@code etcdctl migrate} did (CT-61).
+ *
+ * <p>The form of our data follows from the plugin, not from a release of etcd, so there is nothing
+ * to rewrite: the version that is there already is confirmed, any other is refused with the way
+ * that leads there.
+ */
+final class MigrateCommand {
+    private static final String DATA_DIR = "data-dir";
+    private static final String TARGET = "target-version";
+    private static final String FORCE = "force";
+    private static final String INTO = "into";
+    private static final String WAL_DIR = "wal-dir";
+    private static final String V2_KEYS = "v2-keys";
+    private static final String NO_TTL = "no-ttl";
+    private static final String TRANSFORMER = "transformer";
+
+    private MigrateCommand() {}
+
+    static Command command(Installation installation) {
+        return Command.leaf(
+                "migrate",
+                "Migrates schema of etcd data dir files to make them compatible with different etcd"
+                        + " version",
+                new Modes(
+                        RequiredArguments.flags(
+                                invocation -> copy(invocation, installation), DATA_DIR, INTO),
+                        RequiredArguments.flags(
+                                invocation -> convertKeys(invocation, installation),
+                                DATA_DIR,
+                                V2_KEYS),
+                        RequiredArguments.flags(
+                                invocation -> migrate(invocation, installation), DATA_DIR, TARGET)),
+                Flag.string(DATA_DIR, "Path to the etcd data dir"),
+                Flag.string(
+                        TARGET,
+                        "Target etcd version to migrate contents of data dir. Minimal value 3.5."
+                                + " Format \"X.Y\" for example 3.6."),
+                Flag.bool(
+                        FORCE,
+                        "Ignore migration failure and forcefully override storage version. Not"
+                                + " recommended."),
+                Flag.string(
+                        INTO,
+                        "Copies the data into this empty data directory, held by the plugins of"
+                                + " --storage-log and --storage-state, and compares"),
+                Flag.bool(
+                        V2_KEYS,
+                        "Makes keys of the v3 API of those of the v2 API, which stay there too"),
+                Flag.bool(NO_TTL, "Leaves out keys with a TTL; with --v2-keys"),
+                Flag.string(
+                        TRANSFORMER, "Path to a program that makes the new keys; with --v2-keys"),
+                Flag.string(
+                        WAL_DIR,
+                        "Path to the log if it is not in the data dir; with --into or --v2-keys"),
+                StorageFlags.log(installation),
+                StorageFlags.state(installation),
+                StorageFlags.SETTING,
+                StorageFlags.PLUGINS);
+    }
+
+    /** Which of the three is meant depends on the flags. */
+    private record Modes(
+            RequiredArguments copy, RequiredArguments v2Keys, RequiredArguments version)
+            implements ValidatingAction {
+        private RequiredArguments select(FlagValues flags) {
+            if (flags.isSet(INTO)) return copy;
+            return flags.isSet(V2_KEYS) ? v2Keys : version;
+        }
+
+        @Override
+        public void validate(FlagValues flags) throws UsageException {
+            select(flags).validate(flags);
+        }
+
+        @Override
+        public void run(Invocation invocation) {
+            select(invocation.flags()).run(invocation);
+        }
+    }
+
+    private static void convertKeys(Invocation invocation, Installation installation) {
+        FlagValues flags = invocation.flags();
+        Optional<Path> transformer = SnapshotCommands.optionalPath(flags, TRANSFORMER);
+        KeyMigration.Request request =
+                new KeyMigration.Request(
+                        SnapshotCommands.path(flags.getString(DATA_DIR)),
+                        SnapshotCommands.optionalPath(flags, WAL_DIR),
+                        !flags.getBoolean(NO_TTL),
+                        transformer,
+                        StorageFlags.forExistingData(flags, installation));
+        OfflineErrors.translate(() -> {
+            if (transformer.isEmpty()) invocation.terminal().println("using default transformer");
+            int keys = KeyMigration.run(request);
+            invocation.terminal().println("finished transforming keys");
+            new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "etcdutl/migrate")
+                    .accept("keys of the v2 API are keys of the v3 API", Map.of("changed", keys));
+        });
+    }
+
+    private static void copy(Invocation invocation, Installation installation) {
+        StorageMigration.Request request =
+                new StorageMigration.Request(
+                        SnapshotCommands.path(invocation.flags().getString(DATA_DIR)),
+                        SnapshotCommands.optionalPath(invocation.flags(), WAL_DIR),
+                        SnapshotCommands.path(invocation.flags().getString(INTO)),
+                        StorageFlags.storage(invocation.flags(), installation));
+        OfflineErrors.translate(() -> {
+            StorageMigration.Result result = StorageMigration.run(request);
+            new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "etcdutl/migrate")
+                    .accept(
+                            "copied and compared",
+                            Map.of(
+                                    "rows",
+                                    result.records(),
+                                    "entries",
+                                    result.entries(),
+                                    "state-sha256",
+                                    result.stateDigest(),
+                                    "log-sha256",
+                                    result.logDigest()));
+        });
+    }
+
+    private static void migrate(Invocation invocation, Installation installation) {
+        String target = ByteStrings.decodeUtf8(invocation.flags().getString(TARGET));
+        validateTargetVersion(target);
+        String dataDir = invocation.flags().getString(DATA_DIR);
+        OfflineErrors.translate(() -> {
+            try (OfflineState state =
+                            OfflineState.open(
+                                    SnapshotCommands.path(dataDir),
+                                    installation.pluginsDirectory(),
+                                    StorageFlags.settings(installation),
+                                    invocation.flags().getDuration(Etcdutl.TIMEOUT));
+                    ReadView view = state.store().view()) {
+                String current = new SnapshotExporter(view).storageVersion().orElse("");
+                requireSameVersion(invocation, current, target);
+            }
+        });
+    }
+
+    private static void validateTargetVersion(String target) {
+        if (target.chars().filter(c -> c == '.').count() != 1) {
+            throw ExitException.badArguments(
+                    "wrong target version format, expected \"X.Y\", got \"" + target + "\"");
+        }
+        String[] parts = target.split("\\.", -1);
+        int major = parseVersionPart(parts[0], target);
+        int minor = parseVersionPart(parts[1], target);
+        if (major < 3 || major == 3 && minor < 5) {
+            throw ExitException.badArguments(
+                    "target version \"" + target + "\" not supported. Minimal \"3.5\"");
+        }
+    }
+
+    private static int parseVersionPart(String part, String target) {
+        try {
+            return Integer.parseUnsignedInt(part);
+        } catch (NumberFormatException e) {
+            throw ExitException.badArguments(
+                    "failed to parse target version: " + target + " is no version");
+        }
+    }
+
+    private static void requireSameVersion(Invocation invocation, String current, String target) {
+        if (current.equals(target + ".0")) {
+            new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "etcdutl/migrate")
+                    .accept("storage version up-to-date", Map.of("storage-version", target));
+            return;
+        }
+        throw Etcdutl.failure(
+                "the data is of version \""
+                        + current
+                        + "\" and has no form of its own for version \""
+                        + target
+                        + "\"; take a snapshot and restore it with the etcdutl of that version");
+    }
+}

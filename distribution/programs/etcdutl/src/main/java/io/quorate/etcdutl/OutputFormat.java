@@ -1,0 +1,127 @@
+package io.quorate.etcdutl;
+
+import io.quorate.api.common.ByteSizes;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.Table;
+import io.quorate.cli.terminal.Terminal;
+import io.quorate.engine.formats.bbolt.SnapshotStatus;
+import io.quorate.engine.state.mvcc.KvHash;
+
+import java.util.List;
+import java.util.Locale;
+
+/** Prints results in the chosen format (UT-01). */
+enum OutputFormat {
+    SIMPLE,
+    FIELDS,
+    JSON,
+    TABLE,
+    PROTOBUF;
+
+    /**
+     * The format that {@code --write-out} names.
+     *
+     * @throws ExitException for a name that is none
+     */
+    static OutputFormat of(Invocation invocation) {
+        String name = invocation.flags().getString(Etcdutl.WRITE_OUT);
+        for (OutputFormat format : values()) {
+            if (format.name().toLowerCase(Locale.ROOT).equals(name)) return format;
+        }
+        throw new ExitException(ExitException.BAD_FEATURE, "unsupported output format");
+    }
+
+    void print(SnapshotStatus status, Terminal terminal) {
+        String hash = Integer.toHexString(status.hash());
+        String size = ByteSizes.format(status.totalBytes());
+        long revision = status.revision();
+        long keys = status.totalKeys();
+        switch (this) {
+            case SIMPLE ->
+                    terminal.println(
+                            hash
+                                    + ", "
+                                    + revision
+                                    + ", "
+                                    + keys
+                                    + ", "
+                                    + size
+                                    + ", "
+                                    + status.version());
+            case FIELDS -> {
+                terminal.println("\"Hash\" : " + Integer.toUnsignedString(status.hash()));
+                terminal.println("\"Revision\" : " + revision);
+                terminal.println("\"Keys\" : " + keys);
+                terminal.println("\"Size\" : " + status.totalBytes());
+                terminal.println("\"Version\" : " + status.version());
+            }
+            case JSON ->
+                    terminal.println(
+                            "{\"hash\":"
+                                    + Integer.toUnsignedString(status.hash())
+                                    + ",\"revision\":"
+                                    + revision
+                                    + ",\"totalKey\":"
+                                    + keys
+                                    + ",\"totalSize\":"
+                                    + status.totalBytes()
+                                    + ",\"version\":\""
+                                    + status.version()
+                                    + "\"}");
+            case TABLE ->
+                    terminal.print(
+                            new Table(
+                                            List.of(
+                                                    "hash",
+                                                    "revision",
+                                                    "total keys",
+                                                    "total size",
+                                                    "version"),
+                                            List.of(
+                                                    List.of(
+                                                            hash,
+                                                            String.valueOf(revision),
+                                                            String.valueOf(keys),
+                                                            size,
+                                                            status.version())))
+                                    .render());
+            case PROTOBUF -> throw protobufUnsupported();
+        }
+    }
+
+    void print(KvHash hash, Terminal terminal) {
+        String value = Integer.toUnsignedString(hash.hash());
+        String revision = String.valueOf(hash.hashRevision());
+        String compactRevision = String.valueOf(hash.compactRevision());
+        switch (this) {
+            case SIMPLE -> terminal.println(value + ", " + revision + ", " + compactRevision);
+            case FIELDS -> {
+                terminal.println("\"Hash\" : " + value);
+                terminal.println("\"Hash revision\" : " + revision);
+                terminal.println("\"Compact revision\" : " + compactRevision);
+            }
+            case JSON ->
+                    terminal.println(
+                            "{\"hash\":"
+                                    + value
+                                    + ",\"hashRevision\":"
+                                    + revision
+                                    + ",\"compactRevision\":"
+                                    + compactRevision
+                                    + "}");
+            case TABLE ->
+                    terminal.print(
+                            new Table(
+                                            List.of("hash", "hash revision", "compact revision"),
+                                            List.of(List.of(value, revision, compactRevision)))
+                                    .render());
+            case PROTOBUF -> throw protobufUnsupported();
+        }
+    }
+
+    private static ExitException protobufUnsupported() {
+        return new ExitException(
+                ExitException.BAD_FEATURE, "protobuf not supported as output format");
+    }
+}

@@ -1,0 +1,49 @@
+package io.quorate.etcdutl;
+
+import io.quorate.cli.Action;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.ValidatingAction;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.flag.UsageException;
+
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * An action that runs only with these flags, or with so many arguments.
+ *
+ * @param flags that must be given
+ * @param arguments how many there must be, -1 for any number
+ */
+record RequiredArguments(List<String> flags, int arguments, Action action)
+        implements ValidatingAction {
+    static RequiredArguments flags(Action action, String... flags) {
+        return new RequiredArguments(List.of(flags), -1, action);
+    }
+
+    static RequiredArguments arguments(int count, Action action) {
+        return new RequiredArguments(List.of(), count, action);
+    }
+
+    @Override
+    public void validate(FlagValues values) throws UsageException {
+        int count = values.arguments().size();
+        if (arguments >= 0 && count != arguments) {
+            throw new UsageException("accepts " + arguments + " arg(s), received " + count);
+        }
+        String missing =
+                flags.stream()
+                        .filter(flag -> !values.isSet(flag))
+                        .sorted()
+                        .map(flag -> "\"" + flag + "\"")
+                        .collect(Collectors.joining(", "));
+        if (!missing.isEmpty()) {
+            throw new UsageException("required flag(s) " + missing + " not set");
+        }
+    }
+
+    @Override
+    public void run(Invocation invocation) {
+        action.run(invocation);
+    }
+}

@@ -1,0 +1,152 @@
+package io.quorate.etcdutl;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagType;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.engine.formats.bbolt.BoltFile;
+import io.quorate.engine.formats.bbolt.SnapshotStatus;
+import io.quorate.engine.server.offline.SnapshotRestore;
+
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.Optional;
+
+/** {@code snapshot status} and {@code snapshot restore} (UT-02 to UT-05). */
+final class SnapshotCommands {
+    private static final String DATA_DIR = "data-dir";
+    private static final String WAL_DIR = "wal-dir";
+    private static final String CLUSTER = "initial-cluster";
+    private static final String TOKEN = "initial-cluster-token";
+    private static final String PEER_URLS = "initial-advertise-peer-urls";
+    private static final String NAME = "name";
+    private static final String SKIP_HASH_CHECK = "skip-hash-check";
+    private static final String MEMORY_MAP_SIZE = "initial-memory-map-size";
+    private static final String BUMP_REVISION = "bump-revision";
+    private static final String MARK_COMPACTED = "mark-compacted";
+
+    private SnapshotCommands() {}
+
+    static Command command(Installation installation) {
+        return Command.parent(
+                "snapshot <subcommand>",
+                "Manages etcd node snapshots",
+                "",
+                restoreCommand(installation),
+                Command.leaf(
+                        "status <filename>",
+                        "Gets backend snapshot status of a given file",
+                        SnapshotCommands::status));
+    }
+
+    private static Command restoreCommand(Installation installation) {
+        return Command.leaf(
+                "restore <filename> --data-dir {output dir} [options]",
+                "Restores an etcd member snapshot to an etcd directory",
+                invocation -> restore(invocation, installation),
+                Flag.string(DATA_DIR, "Path to the output data directory"),
+                Flag.string(WAL_DIR, "Path to the WAL directory (use --data-dir if none given)"),
+                Flag.of(
+                        CLUSTER,
+                        FlagType.STRING,
+                        SnapshotRestore.DEFAULT_CLUSTER,
+                        "Initial cluster configuration for restore bootstrap"),
+                Flag.of(
+                        TOKEN,
+                        FlagType.STRING,
+                        "etcd-cluster",
+                        "Initial cluster token for the etcd cluster during restore bootstrap"),
+                Flag.of(
+                        PEER_URLS,
+                        FlagType.STRING,
+                        SnapshotRestore.DEFAULT_PEER_URL,
+                        "List of this member's peer URLs to advertise to the rest of the cluster"),
+                Flag.of(NAME, FlagType.STRING, "default", "Human-readable name for this member"),
+                Flag.bool(
+                        SKIP_HASH_CHECK,
+                        "Ignore snapshot integrity hash value (required if copied from data"
+                                + " directory)"),
+                Flag.of(
+                        MEMORY_MAP_SIZE,
+                        FlagType.UINT,
+                        "10737418240",
+                        "Initial memory map size of the database in bytes. It uses the default"
+                                + " value if not defined or defined to 0"),
+                Flag.of(
+                        BUMP_REVISION,
+                        FlagType.UINT,
+                        "0",
+                        "How much to increase the latest revision after restore"),
+                Flag.bool(
+                        MARK_COMPACTED,
+                        "Mark the latest revision after restore as the point of scheduled"
+                                + " compaction (required if --bump-revision > 0, disallowed"
+                                + " otherwise)"),
+                StorageFlags.log(installation),
+                StorageFlags.state(installation),
+                StorageFlags.SETTING,
+                StorageFlags.PLUGINS);
+    }
+
+    private static void status(Invocation invocation) {
+        if (invocation.arguments().size() != 1) {
+            throw ExitException.badArguments("snapshot status requires exactly one argument");
+        }
+        OfflineErrors.translate(() -> {
+            try (BoltFile file = BoltFile.open(path(invocation.arguments().getFirst()))) {
+                OutputFormat printer = OutputFormat.of(invocation);
+                printer.print(SnapshotStatus.of(file), invocation.terminal());
+            }
+        });
+    }
+
+    private static void restore(Invocation invocation, Installation installation) {
+        FlagValues flags = invocation.flags();
+        if (invocation.arguments().size() != 1) {
+            throw ExitException.badArguments("snapshot restore requires exactly one argument");
+        }
+        long bump = flags.getLong(BUMP_REVISION);
+        if ((bump != 0) != flags.getBoolean(MARK_COMPACTED)) {
+            throw ExitException.badArguments("--mark-compacted required if --revision-bump > 0");
+        }
+        if (bump < 0) {
+            throw ExitException.badArguments(
+                    "--bump-revision must be at most " + Long.MAX_VALUE + ", as revisions are");
+        }
+        String name = text(flags, NAME);
+        String dataDir = text(flags, DATA_DIR);
+        SnapshotRestore.Request request =
+                new SnapshotRestore.Request(
+                        path(invocation.arguments().getFirst()),
+                        flags.getBoolean(SKIP_HASH_CHECK),
+                        bump,
+                        name,
+                        text(flags, PEER_URLS),
+                        text(flags, CLUSTER),
+                        text(flags, TOKEN),
+                        Path.of(dataDir.isEmpty() ? name + ".etcd" : dataDir),
+                        optionalPath(flags, WAL_DIR),
+                        StorageFlags.forNewData(flags, installation));
+        ConsoleLog log =
+                new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "snapshot/restore");
+        OfflineErrors.translate("open", () -> SnapshotRestore.run(request, log));
+    }
+
+    private static String text(FlagValues flags, String name) {
+        return ByteStrings.decodeUtf8(flags.getString(name));
+    }
+
+    /** The path in a flag, if there is one. */
+    static Optional<Path> optionalPath(FlagValues flags, String name) {
+        return Optional.of(flags.getString(name))
+                .filter(text -> !text.isEmpty())
+                .map(SnapshotCommands::path);
+    }
+
+    static Path path(String bytes) {
+        return Path.of(ByteStrings.decodeUtf8(bytes));
+    }
+}

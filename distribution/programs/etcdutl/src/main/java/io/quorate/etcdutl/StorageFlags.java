@@ -1,0 +1,120 @@
+package io.quorate.etcdutl;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagType;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.engine.server.config.ServerConfig;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Which plugins hold the data: the flags of the same names that the member has. */
+final class StorageFlags {
+    private static final String LOG = "storage-log";
+    private static final String STATE = "storage-state";
+    private static final String DEFAULT_PLUGIN = "file";
+
+    static final Flag SETTING =
+            Flag.of(
+                    "storage-setting",
+                    FlagType.STRINGS,
+                    "",
+                    "A setting of a storage plugin, such as file.log.segment-bytes=1048576; may be"
+                            + " repeated");
+    static final Flag PLUGINS =
+            Flag.string(
+                    "plugins-dir",
+                    "Directory with one directory of jars for each further plugin (default plugins"
+                            + " beside lib)");
+
+    private StorageFlags() {}
+
+    static Flag log(Installation installation) {
+        return plugin(LOG, installation, "Plugin that holds the Raft log");
+    }
+
+    static Flag state(Installation installation) {
+        return plugin(STATE, installation, "Plugin that holds the state");
+    }
+
+    private static Flag plugin(String name, Installation installation, String usage) {
+        return Flag.of(
+                name,
+                FlagType.STRING,
+                installation.distribution().value(name).orElse(DEFAULT_PLUGIN),
+                usage);
+    }
+
+    static ServerConfig.Storage storage(FlagValues flags, Installation installation) {
+        return storage(
+                ByteStrings.decodeUtf8(flags.getString(LOG)),
+                ByteStrings.decodeUtf8(flags.getString(STATE)),
+                flags,
+                installation);
+    }
+
+    /** For data that no other plugin is asked about: the defaults of others would be refused. */
+    static ServerConfig.Storage forNewData(FlagValues flags, Installation installation) {
+        ServerConfig.Storage storage = storage(flags, installation);
+        Set<String> usedPlugins = new HashSet<>(List.of(storage.log(), storage.state()));
+        usedPlugins.addAll(groupByPlugin(settingsFromFlags(flags)).keySet());
+        Map<String, Map<String, String>> settings = new HashMap<>(storage.settings());
+        settings.keySet().retainAll(usedPlugins);
+        return new ServerConfig.Storage(
+                storage.log(), storage.state(), settings, plugins(flags, installation));
+    }
+
+    /** For data that tells which plugins wrote it. */
+    static ServerConfig.Storage forExistingData(FlagValues flags, Installation installation) {
+        return storage(DEFAULT_PLUGIN, DEFAULT_PLUGIN, flags, installation);
+    }
+
+    private static ServerConfig.Storage storage(
+            String log, String state, FlagValues flags, Installation installation) {
+        List<String> settings = new ArrayList<>(installation.distribution().values(SETTING.name()));
+        settings.addAll(settingsFromFlags(flags));
+        return new ServerConfig.Storage(
+                log, state, groupByPlugin(settings), plugins(flags, installation));
+    }
+
+    private static Optional<Path> plugins(FlagValues flags, Installation installation) {
+        return flags.isSet(PLUGINS.name())
+                ? Optional.of(Path.of(ByteStrings.decodeUtf8(flags.getString(PLUGINS.name()))))
+                : installation.pluginsDirectory();
+    }
+
+    private static List<String> settingsFromFlags(FlagValues flags) {
+        return flags.getList(SETTING.name()).stream().map(ByteStrings::decodeUtf8).toList();
+    }
+
+    /** The settings of a command that has no flag for them. */
+    static Map<String, Map<String, String>> settings(Installation installation) {
+        return groupByPlugin(installation.distribution().values(SETTING.name()));
+    }
+
+    /** Settings by the plugin that stands before their first dot; the last of a name counts. */
+    private static Map<String, Map<String, String>> groupByPlugin(List<String> entries) {
+        Map<String, Map<String, String>> settings = new HashMap<>();
+        for (String entry : entries) {
+            int equals = entry.indexOf('=');
+            int dot = entry.indexOf('.');
+            if (equals < 0 || dot < 1 || dot > equals) {
+                throw ExitException.badArguments(
+                        "--storage-setting must look like PLUGIN.NAME=VALUE, got \""
+                                + entry
+                                + "\"");
+            }
+            settings.computeIfAbsent(entry.substring(0, dot), plugin -> new HashMap<>())
+                    .put(entry.substring(dot + 1, equals), entry.substring(equals + 1));
+        }
+        return settings;
+    }
+}

@@ -1,0 +1,246 @@
+package io.quorate.proxy;
+
+import static java.lang.System.Logger.Level.INFO;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.helidon.webserver.http.HttpRouting;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.grpc.server.TrafficListener;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.http.server.FileDescriptors;
+import io.quorate.api.http.server.HttpListener;
+import io.quorate.api.http.server.filter.OriginPolicy;
+import io.quorate.api.http.server.http2.GrpcEndpoint;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.ClusterGrpc;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.election.ElectionGrpc;
+import io.quorate.api.proto.lock.LockGrpc;
+import io.quorate.proxy.http.ProxyHttpEndpoints;
+import io.quorate.proxy.kv.MonotonicReads;
+import io.quorate.proxy.kv.RangeCache;
+import io.quorate.proxy.lease.LeaseKeepAliveProxy;
+import io.quorate.proxy.namespace.Namespace;
+import io.quorate.proxy.upstream.UnaryCall;
+import io.quorate.proxy.upstream.Upstream;
+import io.quorate.proxy.watch.WatchCoalescer;
+
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
+
+/**
+ * A gRPC proxy as a library: clients in front, a cluster behind. {@code etcd grpc-proxy start} is
+ * this and a command line. Any thread.
+ */
+public final class GrpcProxy implements AutoCloseable {
+    private static final System.Logger LOG = System.getLogger("io.quorate.proxy");
+
+    /** How long calls in flight may take to end. */
+    private static final Duration SHUTDOWN_GRACE_PERIOD = Duration.ofSeconds(2);
+
+    private final MetricRegistry metrics = new MetricRegistry();
+    private final Upstream upstream;
+    private final ProxyServices services;
+    private final WatchCoalescer watches;
+    private final LeaseKeepAliveProxy leases;
+    private final Registration registration;
+    private final List<HttpListener> listeners = new ArrayList<>();
+    private final AtomicBoolean closing = new AtomicBoolean();
+    private final CompletableFuture<Void> terminated = new CompletableFuture<>();
+    private GrpcEndpoint mount;
+
+    private GrpcProxy(ProxyConfig config) {
+        ProxyConfig.UpstreamConfig upstreamConfig = config.upstream();
+        Namespace namespace = new Namespace(ByteString.copyFromUtf8(upstreamConfig.namespace()));
+        this.upstream = new Upstream(upstreamConfig.client(), upstreamConfig.syncInterval());
+        this.services = new ProxyServices(upstream, namespace);
+        this.watches = new WatchCoalescer(upstream, namespace, metrics);
+        this.leases = new LeaseKeepAliveProxy(upstream);
+        this.registration =
+                new Registration(
+                        upstream.client(),
+                        services.upstreamCall(KVGrpc.getRangeMethod()),
+                        services.upstreamCall(KVGrpc.getPutMethod()),
+                        config.advertisedAddress(),
+                        hostName(),
+                        config.registry());
+        services.override(watches.method()).override(leases.method());
+        if (!config.advertisedAddress().isEmpty()) {
+            services.override(ClusterGrpc.getMemberListMethod(), registration::memberList);
+        }
+        registerKvHandlers(upstreamConfig);
+    }
+
+    private static String hostName() {
+        try {
+            return InetAddress.getLocalHost().getHostName();
+        } catch (UnknownHostException e) {
+            return "localhost";
+        }
+    }
+
+    /** Keys and values, with the cache before and, where wanted, order behind it. */
+    private void registerKvHandlers(ProxyConfig.UpstreamConfig upstreamConfig) {
+        RangeCache cache = new RangeCache(metrics, System::nanoTime);
+        MonotonicReads ordering = new MonotonicReads();
+        int memberCount = upstreamConfig.client().endpoints().size();
+        UnaryCall range = services.upstreamCall(KVGrpc.getRangeMethod());
+        UnaryOperator<UnaryCall> trackRevision =
+                upstreamConfig.monotonicReads() ? ordering::trackRevision : call -> call;
+        services.override(
+                        KVGrpc.getRangeMethod(),
+                        cache.cacheReads(
+                                upstreamConfig.monotonicReads()
+                                        ? ordering.enforce(range, memberCount)
+                                        : range))
+                .override(
+                        KVGrpc.getPutMethod(),
+                        cache.invalidateOnPut(
+                                trackRevision.apply(services.upstreamCall(KVGrpc.getPutMethod()))))
+                .override(
+                        KVGrpc.getDeleteRangeMethod(),
+                        cache.invalidateOnDelete(
+                                trackRevision.apply(
+                                        services.upstreamCall(KVGrpc.getDeleteRangeMethod()))))
+                .override(
+                        KVGrpc.getTxnMethod(),
+                        cache.invalidateOnTxn(
+                                trackRevision.apply(services.upstreamCall(KVGrpc.getTxnMethod()))));
+        // These change keys, or who may read them, or which revisions there are.
+        for (MethodDescriptor<?, ?> method :
+                List.of(
+                        KVGrpc.getCompactMethod(),
+                        LeaseGrpc.getLeaseRevokeMethod(),
+                        LockGrpc.getLockMethod(),
+                        LockGrpc.getUnlockMethod(),
+                        ElectionGrpc.getCampaignMethod(),
+                        ElectionGrpc.getProclaimMethod(),
+                        ElectionGrpc.getResignMethod(),
+                        AuthGrpc.getAuthEnableMethod())) {
+            services.override(method, cache.invalidateAll(services.upstreamCall(method)));
+        }
+    }
+
+    /**
+     * Starts a proxy; returns when clients are served. Members are not waited for.
+     *
+     * @throws ConfigException for an address that cannot be bound
+     */
+    public static GrpcProxy start(ProxyConfig config) {
+        GrpcProxy proxy = new GrpcProxy(config);
+        try {
+            proxy.open(config.listener());
+            return proxy;
+        } catch (RuntimeException | Error e) {
+            proxy.close();
+            throw e;
+        }
+    }
+
+    private void open(ProxyConfig.ListenerConfig listenerConfig) {
+        ProxyHttpEndpoints httpEndpoints = new ProxyHttpEndpoints(upstream, metrics);
+        List<ServerInterceptor> chain = new ArrayList<>();
+        chain.add(new OriginPolicy(Set.of(), Set.of()));
+        if (listenerConfig.logRequests()) chain.add(new LoggingInterceptor());
+        List<ServerServiceDefinition> definitions =
+                services.definitions().stream()
+                        .map(service -> ServerInterceptors.intercept(service, chain))
+                        .toList();
+        HttpRouting.Builder routing = HttpRouting.builder();
+        httpEndpoints.addTo(routing);
+        int maxConnections =
+                FileDescriptors.connectionsPerListener(1 + listenerConfig.metrics().size());
+        listeners.add(
+                HttpListener.start(
+                        listenerConfig.listen(),
+                        routing,
+                        listenerConfig.tls(),
+                        false,
+                        web -> {
+                            web.maxTcpConnections(maxConnections);
+                            mount =
+                                    GrpcEndpoint.install(
+                                            web,
+                                            definitions,
+                                            listenerConfig.connections(),
+                                            TrafficListener.NONE);
+                        }));
+        for (MemberUrl url : listenerConfig.metrics()) {
+            HttpRouting.Builder metricsRouting = HttpRouting.builder();
+            httpEndpoints.addTo(metricsRouting);
+            listeners.add(
+                    HttpListener.start(
+                            url,
+                            metricsRouting,
+                            listenerConfig.tls(),
+                            false,
+                            web -> web.maxTcpConnections(maxConnections)));
+        }
+        LOG.log(INFO, "started gRPC proxy", LogFields.of("address", address().hostPort()));
+    }
+
+    /** Where clients connect; a port that the system chose is filled in. */
+    public MemberUrl address() {
+        return listeners.getFirst().boundUrl();
+    }
+
+    /** From now on calls go to these members; what runs at others may end there. */
+    public void setEndpoints(List<String> endpoints) {
+        upstream.client().setEndpoints(endpoints);
+    }
+
+    /** Completes when the proxy has ended. */
+    public CompletableFuture<Void> terminated() {
+        return terminated.copy();
+    }
+
+    /** Calls in flight may end within a grace, then nothing is served. Harmless when repeated. */
+    @Override
+    public void close() {
+        if (!closing.compareAndSet(false, true)) {
+            return;
+        }
+        registration.close();
+        // Streams would go on for ever: they end first, so that the grace is for the others.
+        watches.close();
+        leases.close();
+        if (mount != null) {
+            drain();
+        }
+        listeners.forEach(HttpListener::close);
+        if (mount != null) {
+            mount.close();
+        }
+        upstream.close();
+        terminated.complete(null);
+    }
+
+    private void drain() {
+        try {
+            mount.stop(SHUTDOWN_GRACE_PERIOD)
+                    .get(SHUTDOWN_GRACE_PERIOD.toMillis() + 500, TimeUnit.MILLISECONDS);
+        } catch (TimeoutException | ExecutionException e) {
+            LOG.log(INFO, "cutting calls that did not end in time");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,43 @@
+package io.quorate.proxy;
+
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.quorate.api.common.LogFields;
+
+import java.lang.System.Logger.Level;
+import java.util.concurrent.TimeUnit;
+
+/** Logs every call when it ends ({@code --experimental-enable-grpc-logging}). */
+final class LoggingInterceptor implements ServerInterceptor {
+    private static final System.Logger LOG = System.getLogger("io.quorate.proxy");
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        long start = System.nanoTime();
+        return next.startCall(
+                new SimpleForwardingServerCall<>(call) {
+                    @Override
+                    public void close(Status status, Metadata trailers) {
+                        long elapsedMicros =
+                                TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - start);
+                        LOG.log(
+                                Level.INFO,
+                                "finished call",
+                                LogFields.of(
+                                        "method",
+                                        getMethodDescriptor().getFullMethodName(),
+                                        "code",
+                                        status.getCode().name(),
+                                        "took-us",
+                                        elapsedMicros));
+                        super.close(status, trailers);
+                    }
+                },
+                headers);
+    }
+}

@@ -1,0 +1,60 @@
+package io.quorate.proxy;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.cli.CliDialect;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.Program;
+import io.quorate.cli.terminal.ExitException;
+import io.quorate.cli.terminal.Terminal;
+
+import java.util.List;
+import java.util.Map;
+
+/** {@code etcd grpc-proxy}. */
+public final class ProxyCommand {
+    private final Terminal terminal;
+    private final Runnable onReady;
+
+    /**
+     * @param onReady called once, when clients are served
+     */
+    public ProxyCommand(Terminal terminal, Runnable onReady) {
+        this.terminal = terminal;
+        this.onReady = onReady;
+    }
+
+    /**
+     * Runs until the proxy ends.
+     *
+     * @param arguments from {@code grpc-proxy} on
+     * @return the exit code (GP-19)
+     */
+    public int run(List<String> arguments) {
+        Command start = Command.leaf("start", "start the grpc proxy", this::start, ProxyFlags.ALL);
+        Command proxy =
+                Command.parent("grpc-proxy <subcommand>", "grpc-proxy related command", "", start);
+        Program etcd =
+                new Program(
+                        Command.parent("etcd", "The etcd server", "", proxy),
+                        List.of(),
+                        "",
+                        new CliDialect(true, true, true),
+                        terminal,
+                        Map.of());
+        return etcd.run(arguments.stream().map(ByteStrings::encodeUtf8).toList());
+    }
+
+    private void start(Invocation invocation) {
+        try (GrpcProxy proxy = GrpcProxy.start(ProxyFlags.toConfig(invocation.flags()))) {
+            Thread stop = new Thread(proxy::close, "shutdown");
+            Runtime.getRuntime().addShutdownHook(stop);
+            onReady.run();
+            proxy.terminated().join();
+        } catch (ConfigException e) {
+            terminal.printlnErr(ByteStrings.encodeUtf8(e.getMessage()));
+            throw ExitException.silently(ExitException.ERROR);
+        }
+    }
+}

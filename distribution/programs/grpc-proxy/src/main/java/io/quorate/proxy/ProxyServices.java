@@ -1,0 +1,92 @@
+package io.quorate.proxy;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.ClusterGrpc;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.WatchGrpc;
+import io.quorate.api.proto.election.ElectionGrpc;
+import io.quorate.api.proto.health.HealthGrpc;
+import io.quorate.api.proto.lock.LockGrpc;
+import io.quorate.proxy.namespace.Namespace;
+import io.quorate.proxy.upstream.RawMarshaller;
+import io.quorate.proxy.upstream.UnaryCall;
+import io.quorate.proxy.upstream.Upstream;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The services of the API as the proxy has them: what has no handler of its own goes to a member as
+ * it is, bytes in and bytes out, and so does the answer with its code.
+ */
+final class ProxyServices {
+    private static final List<ServiceDescriptor> SERVICES =
+            List.of(
+                    KVGrpc.getServiceDescriptor(),
+                    WatchGrpc.getServiceDescriptor(),
+                    LeaseGrpc.getServiceDescriptor(),
+                    ClusterGrpc.getServiceDescriptor(),
+                    MaintenanceGrpc.getServiceDescriptor(),
+                    AuthGrpc.getServiceDescriptor(),
+                    LockGrpc.getServiceDescriptor(),
+                    ElectionGrpc.getServiceDescriptor(),
+                    HealthGrpc.getServiceDescriptor());
+
+    private final Upstream upstream;
+    private final Namespace namespace;
+    private final Map<String, ServerMethodDefinition<?, ?>> overrides = new HashMap<>();
+
+    ProxyServices(Upstream upstream, Namespace namespace) {
+        this.upstream = upstream;
+        this.namespace = namespace;
+    }
+
+    /** How members answer a method, with the keys as clients see them. */
+    UnaryCall upstreamCall(MethodDescriptor<?, ?> method) {
+        return namespace.translationFor(method).decorate(upstream.unaryCall(method));
+    }
+
+    /** Serves a method with one request and one answer in another way. */
+    ProxyServices override(MethodDescriptor<?, ?> method, UnaryCall call) {
+        return override(
+                ServerMethodDefinition.create(
+                        RawMarshaller.forMethod(method), new UnaryHandler(call)));
+    }
+
+    /** Serves a method in another way. */
+    ProxyServices override(ServerMethodDefinition<?, ?> definition) {
+        overrides.put(definition.getMethodDescriptor().getFullMethodName(), definition);
+        return this;
+    }
+
+    List<ServerServiceDefinition> definitions() {
+        return SERVICES.stream().map(this::definition).toList();
+    }
+
+    private ServerServiceDefinition definition(ServiceDescriptor service) {
+        ServerServiceDefinition.Builder builder =
+                ServerServiceDefinition.builder(service.getName());
+        for (MethodDescriptor<?, ?> method : service.getMethods()) {
+            ServerMethodDefinition<?, ?> definition =
+                    overrides.getOrDefault(method.getFullMethodName(), passThrough(method));
+            builder.addMethod(definition);
+        }
+        return builder.build();
+    }
+
+    private ServerMethodDefinition<?, ?> passThrough(MethodDescriptor<?, ?> method) {
+        ServerCallHandler<byte[], byte[]> handler =
+                method.getType() == MethodDescriptor.MethodType.UNARY
+                        ? new UnaryHandler(upstreamCall(method))
+                        : new StreamForwarder(upstream, method, namespace.translationFor(method));
+        return ServerMethodDefinition.create(RawMarshaller.forMethod(method), handler);
+    }
+}

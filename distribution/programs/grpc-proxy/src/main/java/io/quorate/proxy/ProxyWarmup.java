@@ -1,0 +1,45 @@
+package io.quorate.proxy;
+
+import io.quorate.api.client.Client;
+import io.quorate.api.client.Watch;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.cli.flag.FlagValues;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A short life of a real proxy, for the start-up cache of {@code bin/etcd}: with what the JVM keeps
+ * of it, a proxy is as fast after seconds as it was after half a minute without.
+ */
+public final class ProxyWarmup {
+    private static final int WATCHES = 50;
+    private static final int EVENTS = 400;
+
+    private ProxyWarmup() {}
+
+    /**
+     * Forwards some calls, and events to many watches of a key.
+     *
+     * @param member the address of one that serves
+     */
+    public static void run(String member) throws Exception {
+        List<String> flags =
+                List.of(
+                        "--endpoints=" + member,
+                        "--listen-addr=127.0.0.1:0",
+                        "--advertise-client-url=127.0.0.1:0");
+        FlagValues values = FlagValues.parse(List.of(ProxyFlags.ALL), flags);
+        try (GrpcProxy proxy = GrpcProxy.start(ProxyFlags.toConfig(values));
+                Client client = Client.connect(ClientConfig.of(proxy.address().text()))) {
+            List<Watch> watches = new ArrayList<>();
+            for (int i = 0; i < WATCHES; i++) watches.add(client.watch("watched"));
+            for (int event = 0; event < EVENTS; event++) {
+                client.kv().put("watched", "value" + event);
+                watches.forEach(Watch::next);
+            }
+            client.kv().get("watched");
+            watches.forEach(Watch::close);
+        }
+    }
+}

@@ -1,0 +1,197 @@
+package io.quorate.proxy;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.Keys;
+import io.quorate.api.client.LeaseKeepAlive;
+import io.quorate.api.common.JsonReader;
+import io.quorate.api.common.JsonWriter;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.proto.Member;
+import io.quorate.api.proto.MemberListResponse;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.proxy.ProxyConfig.Registry;
+import io.quorate.proxy.upstream.CallerMetadata;
+import io.quorate.proxy.upstream.MessageTranslation;
+import io.quorate.proxy.upstream.UnaryCall;
+
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+
+/**
+ * Where the proxies of a cluster are, as clients are told when they ask for its members (GP-10): so
+ * they stay behind the proxies. Each proxy writes its own address under a common prefix, in the
+ * form of etcd's gRPC naming, on a lease that ends with it (GP-09).
+ */
+final class Registration implements AutoCloseable {
+    private static final System.Logger LOG = System.getLogger("io.quorate.proxy");
+    private static final long RETRY_MILLIS = 1000;
+
+    private final Client client;
+    private final UnaryCall range;
+    private final UnaryCall put;
+    private final Member self;
+    private final Optional<Registry> registry;
+    private final Optional<Thread> registrationThread;
+
+    /**
+     * @param client for the lease
+     * @param range reads keys as the proxy's clients see them
+     * @param put writes them
+     * @param address that clients can reach
+     * @param host name of this machine
+     */
+    Registration(
+            Client client,
+            UnaryCall range,
+            UnaryCall put,
+            String address,
+            String host,
+            Optional<Registry> registry) {
+        this.client = client;
+        this.range = range;
+        this.put = put;
+        this.self = Member.newBuilder().setName(host).addClientURLs(address).build();
+        this.registry = registry;
+        this.registrationThread =
+                registry.map(settings ->
+                        Thread.ofVirtual().name("register").start(() -> register(settings)));
+    }
+
+    /** Answers a request for the members: the proxies that are registered, or at least this one. */
+    byte[] memberList(byte[] request, CallerMetadata caller) {
+        List<Member> proxies =
+                registry.map(settings -> registeredProxies(settings, caller)).orElse(List.of());
+        return MemberListResponse.newBuilder()
+                .addAllMembers(proxies.isEmpty() ? List.of(self) : proxies)
+                .build()
+                .toByteArray();
+    }
+
+    private List<Member> registeredProxies(Registry settings, CallerMetadata caller) {
+        ByteString prefix = Keys.of(settings.prefix() + "/");
+        byte[] request =
+                RangeRequest.newBuilder()
+                        .setKey(prefix)
+                        .setRangeEnd(Keys.prefixEnd(prefix))
+                        .build()
+                        .toByteArray();
+        List<Member> members = new ArrayList<>();
+        MessageTranslation.parse(RangeResponse.parser(), range.invoke(request, caller))
+                .getKvsList()
+                .forEach(kv -> parseEndpoint(kv.getValue().toStringUtf8()).ifPresent(members::add));
+        return members;
+    }
+
+    /** Empty for what somebody else has written there. */
+    static Optional<Member> parseEndpoint(String json) {
+        try {
+            if (JsonReader.parse(json) instanceof Map<?, ?> endpoint
+                    && endpoint.get("Addr") instanceof String address) {
+                Member.Builder member = Member.newBuilder().addClientURLs(address);
+                if (endpoint.get("Metadata") instanceof String text
+                        && JsonReader.parse(text) instanceof Map<?, ?> metadata
+                        && metadata.get("name") instanceof String name) {
+                    member.setName(name);
+                }
+                return Optional.of(member.build());
+            }
+        } catch (IllegalArgumentException e) {
+            LOG.log(Level.DEBUG, "no endpoint: " + json, e);
+        }
+        return Optional.empty();
+    }
+
+    // ---- this proxy
+
+    private void register(Registry settings) {
+        try {
+            while (true) {
+                registerOnce(settings);
+                Thread.sleep(RETRY_MILLIS);
+            }
+        } catch (InterruptedException closed) {
+            // The proxy ends.
+        }
+    }
+
+    /** Returns when the lease has ended, or could not be had. */
+    private void registerOnce(Registry settings) throws InterruptedException {
+        String address = self.getClientURLs(0);
+        try {
+            long lease = client.leases().grant(settings.ttlSeconds()).getID();
+            try (LeaseKeepAlive keepAlive = client.leases().keepAlive(lease)) {
+                PutRequest entry =
+                        PutRequest.newBuilder()
+                                .setKey(Keys.of(settings.prefix() + "/" + address))
+                                .setValue(Keys.of(endpointJson(address)))
+                                .setLease(lease)
+                                .build();
+                put.invoke(entry.toByteArray(), CallerMetadata.PROXY);
+                LOG.log(
+                        Level.INFO,
+                        "registered session with lease",
+                        LogFields.of("addr", address, "lease-ttl", settings.ttlSeconds()));
+                awaitLeaseEnd(keepAlive, lease);
+            }
+        } catch (StatusRuntimeException | CompletionException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "this proxy is not registered; trying again",
+                    LogFields.of("addr", address, "error", String.valueOf(e.getMessage())));
+        }
+    }
+
+    private void awaitLeaseEnd(LeaseKeepAlive keepAlive, long lease) throws InterruptedException {
+        try {
+            keepAlive.completion().get();
+        } catch (ExecutionException e) {
+            throw new CompletionException(e.getCause());
+        } catch (InterruptedException e) {
+            // Clients are not to be sent to a proxy that has gone.
+            client.leases().revoke(lease);
+            throw e;
+        }
+    }
+
+    private String endpointJson(String address) {
+        return JsonWriter.goCompatible()
+                .beginObject()
+                .name("Op")
+                .value(0)
+                .name("Addr")
+                .value(address)
+                .name("Metadata")
+                .value(
+                        JsonWriter.goCompatible()
+                                .beginObject()
+                                .name("name")
+                                .value(self.getName())
+                                .endObject()
+                                .toString())
+                .endObject()
+                .toString();
+    }
+
+    /** Takes this proxy off the list, within a moment if the cluster answers. */
+    @Override
+    public void close() {
+        registrationThread.ifPresent(thread -> {
+            thread.interrupt();
+            try {
+                thread.join(RETRY_MILLIS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+    }
+}

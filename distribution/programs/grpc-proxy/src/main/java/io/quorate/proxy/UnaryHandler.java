@@ -1,0 +1,58 @@
+package io.quorate.proxy;
+
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.http.http2.SendBatch;
+import io.quorate.proxy.upstream.CallerMetadata;
+import io.quorate.proxy.upstream.UnaryCall;
+
+/** Serves a method with one request and one answer; the thread of the call waits for it. */
+record UnaryHandler(UnaryCall delegate) implements ServerCallHandler<byte[], byte[]> {
+    @Override
+    public ServerCall.Listener<byte[]> startCall(
+            ServerCall<byte[], byte[]> call, Metadata headers) {
+        // A second one would be a mistake of the client's, which has to be noticed.
+        call.request(2);
+        return new ServerCall.Listener<>() {
+            private byte[] request;
+            private int requestCount;
+
+            @Override
+            public void onMessage(byte[] message) {
+                request = message;
+                requestCount++;
+            }
+
+            @Override
+            public void onHalfClose() {
+                if (requestCount == 1) {
+                    respond(call, request, CallerMetadata.of(headers));
+                } else {
+                    call.close(
+                            Status.INTERNAL.withDescription(
+                                    requestCount + " requests in a call that takes one"),
+                            new Metadata());
+                }
+            }
+        };
+    }
+
+    private void respond(ServerCall<byte[], byte[]> call, byte[] request, CallerMetadata caller) {
+        byte[] response;
+        try {
+            response = delegate.invoke(request, caller);
+        } catch (StatusRuntimeException failure) {
+            Metadata trailers = failure.getTrailers();
+            call.close(failure.getStatus(), trailers == null ? new Metadata() : trailers);
+            return;
+        }
+        SendBatch.run(() -> {
+            call.sendHeaders(new Metadata());
+            call.sendMessage(response);
+            call.close(Status.OK, new Metadata());
+        });
+    }
+}

@@ -1,0 +1,66 @@
+package io.quorate.proxy.http;
+
+import io.quorate.api.client.Client;
+import io.quorate.api.client.connection.ClientTlsConfig;
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.http.client.HttpClient;
+import io.quorate.api.http.client.HttpUrl;
+import io.quorate.api.http.client.Request;
+import io.quorate.api.http.client.Response;
+import io.quorate.api.http.client.TlsLayer;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/** Pages of plain HTTP that members serve. Any thread. */
+final class MemberHttpClient {
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
+
+    private final Client client;
+
+    MemberHttpClient(Client client) {
+        this.client = client;
+    }
+
+    /**
+     * A page of some member, of the first that has it.
+     *
+     * @throws IOException when none of them does
+     */
+    String get(String path) throws IOException {
+        List<String> endpoints = new ArrayList<>(client.endpoints());
+        Collections.shuffle(endpoints);
+        IOException failure = new IOException("no member at " + endpoints + " serves " + path);
+        for (String endpoint : endpoints) {
+            try {
+                return get(endpoint, path);
+            } catch (IOException | InvalidValueException e) {
+                failure.addSuppressed(e);
+            }
+        }
+        throw failure;
+    }
+
+    private String get(String endpoint, String path) throws IOException {
+        Optional<ClientTlsConfig> tls = client.config().tls();
+        String scheme = tls.isPresent() ? "https://" : "http://";
+        HttpUrl url = HttpUrl.parse(endpoint.contains("://") ? endpoint : scheme + endpoint);
+        TlsLayer layer =
+                tls.map(files -> TlsLayer.of(files::context, files.serverName()))
+                        .orElse(TlsLayer.DEFAULT);
+        Request request =
+                Request.of("GET", url.resolve(path), REQUEST_TIMEOUT).withReadTimeout(IDLE_TIMEOUT);
+        try (var http = new HttpClient(layer, IDLE_TIMEOUT, 1)) {
+            Response response = http.send(url.origin(), request);
+            if (response.status() != 200) {
+                throw new IOException(endpoint + " responded with status " + response.status());
+            }
+            return response.text();
+        }
+    }
+}

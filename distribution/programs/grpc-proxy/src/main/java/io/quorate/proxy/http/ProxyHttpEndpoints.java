@@ -1,0 +1,77 @@
+package io.quorate.proxy.http;
+
+import io.helidon.http.Header;
+import io.helidon.http.HeaderNames;
+import io.helidon.http.HeaderValues;
+import io.helidon.http.Status;
+import io.helidon.webserver.http.HttpRouting;
+import io.helidon.webserver.http.ServerRequest;
+import io.helidon.webserver.http.ServerResponse;
+import io.quorate.api.http.server.filter.ConnectionCloseFilter;
+import io.quorate.api.http.server.filter.PlainResponses;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.proxy.upstream.Upstream;
+
+import java.io.IOException;
+
+/**
+ * What probes and dashboards ask the proxy (GP-14): {@code /metrics} is a member's page, {@code
+ * /proxy/metrics} its own; {@code /health} and {@code /proxy/health} tell whether the cluster
+ * answers through it.
+ */
+public final class ProxyHttpEndpoints {
+    private static final Header PROMETHEUS_CONTENT_TYPE =
+            HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "text/plain; version=0.0.4");
+
+    private final Upstream upstream;
+    private final MetricRegistry metrics;
+    private final MemberHttpClient members;
+
+    public ProxyHttpEndpoints(Upstream upstream, MetricRegistry metrics) {
+        this.upstream = upstream;
+        this.metrics = metrics;
+        this.members = new MemberHttpClient(upstream.client());
+    }
+
+    /** To be called after other routes. */
+    public void addTo(HttpRouting.Builder routing) {
+        routing.addFilter(new ConnectionCloseFilter());
+        routing.any("/metrics", this::memberMetrics);
+        routing.any("/proxy/metrics", this::proxyMetrics);
+        routing.any("/health", PlainResponses.getOnly(this::health));
+        routing.any("/proxy/health", PlainResponses.getOnly(this::health));
+        routing.any(PlainResponses::notFound);
+    }
+
+    private void memberMetrics(ServerRequest request, ServerResponse response) {
+        try {
+            String body = members.get("/metrics");
+            response.header(PROMETHEUS_CONTENT_TYPE);
+            PlainResponses.send(request, response, body);
+        } catch (IOException e) {
+            PlainResponses.sendError(
+                    request, response, Status.INTERNAL_SERVER_ERROR_500, e.getMessage());
+        }
+    }
+
+    private void proxyMetrics(ServerRequest request, ServerResponse response) throws IOException {
+        StringBuilder text = new StringBuilder();
+        metrics.writeText(text);
+        response.header(PROMETHEUS_CONTENT_TYPE);
+        PlainResponses.send(request, response, text.toString());
+    }
+
+    private void health(ServerRequest request, ServerResponse response) {
+        String reason = upstream.checkHealth();
+        boolean healthy = reason.isEmpty();
+        String body =
+                "{\"health\":\"%s\",\"reason\":\"%s\"}"
+                        .formatted(healthy, reason.replace("\\", "\\\\").replace("\"", "\\\""));
+        if (healthy) {
+            response.header(PlainResponses.TEXT_PLAIN);
+            PlainResponses.send(request, response, body);
+        } else {
+            PlainResponses.sendError(request, response, Status.SERVICE_UNAVAILABLE_503, body);
+        }
+    }
+}

@@ -1,0 +1,39 @@
+package io.quorate.proxy.kv;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.client.Keys;
+
+import java.util.Comparator;
+import java.util.Optional;
+
+/**
+ * Keys from one on, up to and without another.
+ *
+ * @param end empty for the end of all keys
+ */
+record KeyRange(ByteString from, Optional<ByteString> end) {
+    static final KeyRange ALL = new KeyRange(ByteString.EMPTY, Optional.empty());
+
+    private static final Comparator<ByteString> ORDER =
+            ByteString.unsignedLexicographicalComparator();
+    private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+
+    /** As requests have it: without a range end it is the key alone. */
+    static KeyRange of(ByteString key, ByteString rangeEnd) {
+        if (rangeEnd.isEmpty()) {
+            return new KeyRange(key, Optional.of(key.concat(ZERO)));
+        }
+        return new KeyRange(
+                key,
+                rangeEnd.equals(Keys.unboundedEnd()) ? Optional.empty() : Optional.of(rangeEnd));
+    }
+
+    boolean overlaps(KeyRange other) {
+        return isBefore(from, other.end) && isBefore(other.from, end);
+    }
+
+    private static boolean isBefore(ByteString key, Optional<ByteString> end) {
+        return end.isEmpty() || ORDER.compare(key, end.get()) < 0;
+    }
+}

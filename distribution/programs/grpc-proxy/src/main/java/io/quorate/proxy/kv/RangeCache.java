@@ -1,0 +1,266 @@
+package io.quorate.proxy.kv;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.metrics.Counter;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.proxy.upstream.CallerMetadata;
+import io.quorate.proxy.upstream.MessageTranslation;
+import io.quorate.proxy.upstream.UnaryCall;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/**
+ * Answers to reads, for clients that are content with an old one: {@code serializable} reads are
+ * answered from here when the same was read before (GP-07). What is written through this proxy
+ * drops the answers that it changes; what others write is seen when an answer has grown too old.
+ *
+ * <p>Calls with a token go past it, since not everybody may read everything.
+ *
+ * <p>Any thread.
+ */
+public final class RangeCache {
+    private static final int MAX_ENTRIES = 2048;
+    private static final long MAX_TOTAL_BYTES = 64 << 20;
+    private static final int MAX_RESPONSE_BYTES = 1 << 20;
+    private static final long MAX_AGE_NANOS = Duration.ofMinutes(1).toNanos();
+
+    private final LongSupplier nanoClock;
+    private final Counter hits;
+    private final Counter misses;
+
+    // Guarded by this: answers by what was asked for, the one that was not used for longest first.
+    private final Map<RangeRequest, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** Questions about one key, by the key; a put need not look at any others. */
+    private final Map<ByteString, Set<RangeRequest>> singleKeyRequests = new HashMap<>();
+
+    private final Set<RangeRequest> rangeRequests = new HashSet<>();
+    private final Set<PendingRead> pendingReads = new HashSet<>();
+    private long totalBytes;
+
+    private record Entry(byte[] message, long readNanos) {}
+
+    /** A read on its way: what is written meanwhile may be missing in its answer. */
+    private static final class PendingRead {
+        private final KeyRange range;
+        private boolean stale;
+
+        PendingRead(KeyRange range) {
+            this.range = range;
+        }
+    }
+
+    public RangeCache(MetricRegistry metrics, LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
+        this.hits =
+                metrics.counter(
+                        "etcd_grpc_proxy_cache_hits_total", "Reads answered from the cache.");
+        this.misses =
+                metrics.counter(
+                        "etcd_grpc_proxy_cache_misses_total",
+                        "Reads that the cache could have answered, and could not.");
+        metrics.gauge(
+                "etcd_grpc_proxy_cache_keys_total",
+                "Answers in the cache.",
+                () -> {
+                    synchronized (this) {
+                        return entries.size();
+                    }
+                });
+    }
+
+    // ---- reads
+
+    /** Range, with what members answer remembered. */
+    public UnaryCall cacheReads(UnaryCall next) {
+        return (message, caller) -> {
+            if (!caller.token().isEmpty()) {
+                return next.invoke(message, caller);
+            }
+            RangeRequest request = MessageTranslation.parse(RangeRequest.parser(), message);
+            RangeRequest cacheKey = request.toBuilder().setSerializable(true).build();
+            if (request.getSerializable()) {
+                byte[] cached = find(cacheKey);
+                if (cached != null) {
+                    hits.increment();
+                    return cached;
+                }
+                misses.increment();
+            }
+            return read(next, message, caller, cacheKey);
+        };
+    }
+
+    private byte[] read(
+            UnaryCall next, byte[] message, CallerMetadata caller, RangeRequest cacheKey) {
+        PendingRead read = new PendingRead(KeyRange.of(cacheKey.getKey(), cacheKey.getRangeEnd()));
+        synchronized (this) {
+            pendingReads.add(read);
+        }
+        byte[] response = null;
+        try {
+            response = next.invoke(message, caller);
+            return response;
+        } finally {
+            completeRead(read, cacheKey, response);
+        }
+    }
+
+    /** The answer, or null when there is none that can be used. */
+    private synchronized byte[] find(RangeRequest cacheKey) {
+        Entry entry = entries.get(cacheKey);
+        if (entry == null) {
+            return null;
+        }
+        if (nanoClock.getAsLong() - entry.readNanos > MAX_AGE_NANOS) {
+            evict(cacheKey);
+            return null;
+        }
+        return entry.message;
+    }
+
+    private synchronized void completeRead(
+            PendingRead read, RangeRequest cacheKey, byte[] response) {
+        pendingReads.remove(read);
+        if (response == null || read.stale || response.length > MAX_RESPONSE_BYTES) {
+            return;
+        }
+        evict(cacheKey);
+        entries.put(cacheKey, new Entry(response, nanoClock.getAsLong()));
+        totalBytes += response.length;
+        if (cacheKey.getRangeEnd().isEmpty()) {
+            singleKeyRequests
+                    .computeIfAbsent(cacheKey.getKey(), key -> new HashSet<>())
+                    .add(cacheKey);
+        } else {
+            rangeRequests.add(cacheKey);
+        }
+        while (entries.size() > MAX_ENTRIES || totalBytes > MAX_TOTAL_BYTES) {
+            evict(entries.keySet().iterator().next());
+        }
+    }
+
+    private void evict(RangeRequest cacheKey) {
+        Entry entry = entries.remove(cacheKey);
+        if (entry == null) {
+            return;
+        }
+        totalBytes -= entry.message.length;
+        if (!rangeRequests.remove(cacheKey)) {
+            Set<RangeRequest> sameKey = singleKeyRequests.get(cacheKey.getKey());
+            sameKey.remove(cacheKey);
+            if (sameKey.isEmpty()) {
+                singleKeyRequests.remove(cacheKey.getKey());
+            }
+        }
+    }
+
+    // ---- writes
+
+    public UnaryCall invalidateOnPut(UnaryCall next) {
+        return invalidating(
+                next,
+                message -> {
+                    PutRequest put = MessageTranslation.parse(PutRequest.parser(), message);
+                    return List.of(KeyRange.of(put.getKey(), ByteString.EMPTY));
+                });
+    }
+
+    public UnaryCall invalidateOnDelete(UnaryCall next) {
+        return invalidating(
+                next,
+                message -> {
+                    var delete = MessageTranslation.parse(DeleteRangeRequest.parser(), message);
+                    return List.of(KeyRange.of(delete.getKey(), delete.getRangeEnd()));
+                });
+    }
+
+    public UnaryCall invalidateOnTxn(UnaryCall next) {
+        return invalidating(
+                next,
+                message -> {
+                    List<KeyRange> written = new ArrayList<>();
+                    addWritten(MessageTranslation.parse(TxnRequest.parser(), message), written);
+                    return written;
+                });
+    }
+
+    private static void addWritten(TxnRequest txn, List<KeyRange> written) {
+        for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
+            for (RequestOp operation : branch) {
+                switch (operation.getRequestCase()) {
+                    case REQUEST_PUT ->
+                            written.add(
+                                    KeyRange.of(
+                                            operation.getRequestPut().getKey(), ByteString.EMPTY));
+                    case REQUEST_DELETE_RANGE ->
+                            written.add(
+                                    KeyRange.of(
+                                            operation.getRequestDeleteRange().getKey(),
+                                            operation.getRequestDeleteRange().getRangeEnd()));
+                    case REQUEST_TXN -> addWritten(operation.getRequestTxn(), written);
+                    case REQUEST_RANGE, REQUEST_NOT_SET -> {}
+                }
+            }
+        }
+    }
+
+    /** Calls that change more keys than they name, such as the end of a lease. */
+    public UnaryCall invalidateAll(UnaryCall next) {
+        return invalidating(next, message -> List.of(KeyRange.ALL));
+    }
+
+    /** Also of a write that failed it is not known that it was not done. */
+    private UnaryCall invalidating(UnaryCall next, Function<byte[], List<KeyRange>> writtenRanges) {
+        return (message, caller) -> {
+            try {
+                return next.invoke(message, caller);
+            } finally {
+                if (!isEmpty()) {
+                    writtenRanges.apply(message).forEach(this::invalidate);
+                }
+            }
+        };
+    }
+
+    private synchronized boolean isEmpty() {
+        return entries.isEmpty() && pendingReads.isEmpty();
+    }
+
+    private synchronized void invalidate(KeyRange range) {
+        for (PendingRead read : pendingReads) {
+            read.stale |= read.range.overlaps(range);
+        }
+        Set<RangeRequest> stale = new HashSet<>();
+        if (range.equals(KeyRange.of(range.from(), ByteString.EMPTY))) {
+            stale.addAll(singleKeyRequests.getOrDefault(range.from(), Set.of()));
+        } else {
+            singleKeyRequests.forEach((key, cacheKeys) -> {
+                if (KeyRange.of(key, ByteString.EMPTY).overlaps(range)) {
+                    stale.addAll(cacheKeys);
+                }
+            });
+        }
+        for (RangeRequest cacheKey : rangeRequests) {
+            if (KeyRange.of(cacheKey.getKey(), cacheKey.getRangeEnd()).overlaps(range)) {
+                stale.add(cacheKey);
+            }
+        }
+        stale.forEach(this::evict);
+    }
+}

@@ -1,0 +1,240 @@
+package io.quorate.proxy.lease;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.Status;
+import io.quorate.api.http.grpc.server.CoalescingTask;
+import io.quorate.api.http.http2.SendBatch;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.LeaseKeepAliveRequest;
+import io.quorate.api.proto.LeaseKeepAliveResponse;
+import io.quorate.proxy.upstream.CallerMetadata;
+import io.quorate.proxy.upstream.ReconnectingStream;
+import io.quorate.proxy.upstream.Upstream;
+
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
+
+/**
+ * Keeps the leases of all clients alive over one stream for each user (GP-06). Every beat of a
+ * client goes to a member and back, so that a client is never told of a life that its lease has
+ * not.
+ *
+ * <p>This object's monitor guards all calls and streams.
+ */
+public final class LeaseKeepAliveProxy implements AutoCloseable {
+    /** Beats of one call that may be on their way. */
+    private static final int MAX_IN_FLIGHT_RENEWALS = 64;
+
+    private final Upstream upstream;
+    private final ThreadFactory threads = Thread.ofVirtual().name("lease-", 0).factory();
+    private final Map<CallerMetadata, UpstreamStream> streams = new HashMap<>();
+
+    public LeaseKeepAliveProxy(Upstream upstream) {
+        this.upstream = upstream;
+    }
+
+    public ServerMethodDefinition<LeaseKeepAliveRequest, LeaseKeepAliveResponse> method() {
+        return ServerMethodDefinition.create(
+                LeaseGrpc.getLeaseKeepAliveMethod(),
+                (call, headers) ->
+                        new ClientStream(call, CallerMetadata.of(headers).forSharedStream()));
+    }
+
+    private Executor executor() {
+        return task -> threads.newThread(task).start();
+    }
+
+    /** Ends all calls; clients go elsewhere. */
+    @Override
+    public synchronized void close() {
+        Status stopping = Status.UNAVAILABLE.withDescription("the proxy is stopping");
+        for (UpstreamStream stream : streams.values()) {
+            stream.calls.forEach(call -> call.closeWith(stopping));
+            stream.stream.close();
+        }
+        streams.clear();
+    }
+
+    /** What a client sent, and has to be answered. */
+    private record Renewal(ClientStream call, LeaseKeepAliveRequest request) {}
+
+    /** The stream of one user to the cluster. Members answer in the order of the beats. */
+    private final class UpstreamStream
+            implements ReconnectingStream.Handler<LeaseKeepAliveResponse> {
+        private final CallerMetadata caller;
+        private final ArrayDeque<Renewal> pending = new ArrayDeque<>();
+        private final Set<ClientStream> calls = new HashSet<>();
+        private final ReconnectingStream<LeaseKeepAliveResponse> stream;
+
+        UpstreamStream(CallerMetadata caller) {
+            this.caller = caller;
+            this.stream =
+                    new ReconnectingStream<>(
+                            upstream,
+                            LeaseGrpc.getLeaseKeepAliveMethod(),
+                            caller,
+                            this,
+                            LeaseKeepAliveProxy.this,
+                            MAX_IN_FLIGHT_RENEWALS,
+                            executor());
+        }
+
+        void send(Renewal renewal) {
+            pending.add(renewal);
+            if (stream.isConnected()) {
+                stream.send(renewal.request);
+            } else {
+                stream.connectIfNeeded();
+            }
+        }
+
+        @Override
+        public boolean needsStream() {
+            return !pending.isEmpty();
+        }
+
+        @Override
+        public void onConnected() {
+            pending.forEach(renewal -> stream.send(renewal.request));
+        }
+
+        @Override
+        public LeaseKeepAliveResponse parse(byte[] message) throws InvalidProtocolBufferException {
+            return LeaseKeepAliveResponse.parseFrom(message);
+        }
+
+        @Override
+        public void onResponse(LeaseKeepAliveResponse response) {
+            pending.remove().call.respond(response);
+        }
+
+        @Override
+        public void onDisconnected() {
+            // What is not answered is sent again when there is a connection.
+        }
+
+        @Override
+        public void onRejected(Status status) {
+            List<Renewal> rejected = List.copyOf(pending);
+            pending.clear();
+            rejected.forEach(renewal -> renewal.call.closeWith(status));
+        }
+    }
+
+    /** A client's stream. */
+    private final class ClientStream extends ServerCall.Listener<LeaseKeepAliveRequest> {
+        private final ServerCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call;
+        private final UpstreamStream upstreamStream;
+        private final ConcurrentLinkedQueue<LeaseKeepAliveResponse> responses =
+                new ConcurrentLinkedQueue<>();
+        private final CoalescingTask sendTask = new CoalescingTask(executor(), this::send);
+        private volatile Status closeStatus;
+
+        // Guarded by LeaseCalls.
+        private int pending;
+        private boolean halfClosed;
+
+        // Touched by send() only.
+        private boolean headersSent;
+        private boolean closed;
+
+        ClientStream(
+                ServerCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call,
+                CallerMetadata caller) {
+            this.call = call;
+            synchronized (LeaseKeepAliveProxy.this) {
+                this.upstreamStream = streams.computeIfAbsent(caller, UpstreamStream::new);
+                upstreamStream.calls.add(this);
+            }
+            call.request(MAX_IN_FLIGHT_RENEWALS);
+        }
+
+        @Override
+        public void onMessage(LeaseKeepAliveRequest request) {
+            synchronized (LeaseKeepAliveProxy.this) {
+                pending++;
+                upstreamStream.send(new Renewal(this, request));
+            }
+        }
+
+        @Override
+        public void onHalfClose() {
+            synchronized (LeaseKeepAliveProxy.this) {
+                halfClosed = true;
+                closeIfDone();
+            }
+        }
+
+        private void closeIfDone() {
+            if (halfClosed && pending == 0) {
+                closeWith(Status.OK);
+            }
+        }
+
+        @Override
+        public void onCancel() {
+            onComplete();
+        }
+
+        @Override
+        public void onComplete() {
+            synchronized (LeaseKeepAliveProxy.this) {
+                upstreamStream.calls.remove(this);
+                if (upstreamStream.calls.isEmpty()
+                        && streams.remove(upstreamStream.caller, upstreamStream)) {
+                    upstreamStream.stream.close();
+                }
+            }
+        }
+
+        void respond(LeaseKeepAliveResponse response) {
+            pending--;
+            responses.add(response);
+            sendTask.schedule();
+            closeIfDone();
+        }
+
+        /** The first reason counts. What was answered before is still told. */
+        void closeWith(Status status) {
+            if (closeStatus == null) {
+                closeStatus = status;
+            }
+            sendTask.schedule();
+        }
+
+        private void send() {
+            if (closed) {
+                return;
+            }
+            // Read first: whatever was answered before the end is in the queue then.
+            Status status = closeStatus;
+            SendBatch.run(this::sendResponses);
+            if (status != null) {
+                closed = true;
+                call.close(status, new Metadata());
+            }
+        }
+
+        private void sendResponses() {
+            for (var response = responses.poll(); response != null; response = responses.poll()) {
+                if (!headersSent) {
+                    headersSent = true;
+                    call.sendHeaders(new Metadata());
+                }
+                call.sendMessage(response);
+                call.request(1);
+            }
+        }
+    }
+}

@@ -1,0 +1,376 @@
+package io.quorate.proxy.namespace;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.MethodDescriptor;
+import io.quorate.api.client.Keys;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.DeleteRangeResponse;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.LeaseTimeToLiveRequest;
+import io.quorate.api.proto.LeaseTimeToLiveResponse;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.PutResponse;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.api.proto.RangeStreamResponse;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.ResponseOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.TxnResponse;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.api.proto.election.CampaignRequest;
+import io.quorate.api.proto.election.CampaignResponse;
+import io.quorate.api.proto.election.ElectionGrpc;
+import io.quorate.api.proto.election.LeaderKey;
+import io.quorate.api.proto.election.LeaderRequest;
+import io.quorate.api.proto.election.LeaderResponse;
+import io.quorate.api.proto.election.ProclaimRequest;
+import io.quorate.api.proto.election.ProclaimResponse;
+import io.quorate.api.proto.election.ResignRequest;
+import io.quorate.api.proto.election.ResignResponse;
+import io.quorate.api.proto.lock.LockGrpc;
+import io.quorate.api.proto.lock.LockRequest;
+import io.quorate.api.proto.lock.LockResponse;
+import io.quorate.api.proto.lock.UnlockRequest;
+import io.quorate.api.proto.lock.UnlockResponse;
+import io.quorate.api.proto.mvcc.Event;
+import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.proxy.upstream.MessageTranslation;
+
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+
+/**
+ * The keys that clients of this proxy have to themselves (GP-08): at the members a prefix stands
+ * before each of them. Leases, users and compactions are everybody's.
+ */
+public final class Namespace {
+    private static final ByteString SMALLEST_KEY = ByteString.copyFrom(new byte[1]);
+
+    private final ByteString prefix;
+    private final Map<String, MessageTranslation> translations;
+
+    /**
+     * @param prefix may be empty: then clients see all keys
+     */
+    public Namespace(ByteString prefix) {
+        this.prefix = prefix;
+        this.translations = prefix.isEmpty() ? Map.of() : translations();
+    }
+
+    private Map<String, MessageTranslation> translations() {
+        return Map.ofEntries(
+                entry(
+                        KVGrpc.getRangeMethod(),
+                        MessageTranslation.of(
+                                RangeRequest.parser(),
+                                this::rangeRequest,
+                                RangeResponse.parser(),
+                                this::rangeResponse)),
+                entry(
+                        KVGrpc.getRangeStreamMethod(),
+                        MessageTranslation.of(
+                                RangeRequest.parser(),
+                                this::rangeRequest,
+                                RangeStreamResponse.parser(),
+                                this::rangeStreamResponse)),
+                entry(
+                        KVGrpc.getPutMethod(),
+                        MessageTranslation.of(
+                                PutRequest.parser(),
+                                this::putRequest,
+                                PutResponse.parser(),
+                                this::putResponse)),
+                entry(
+                        KVGrpc.getDeleteRangeMethod(),
+                        MessageTranslation.of(
+                                DeleteRangeRequest.parser(),
+                                this::deleteRequest,
+                                DeleteRangeResponse.parser(),
+                                this::deleteResponse)),
+                entry(
+                        KVGrpc.getTxnMethod(),
+                        MessageTranslation.of(
+                                TxnRequest.parser(),
+                                this::txnRequest,
+                                TxnResponse.parser(),
+                                this::txnResponse)),
+                entry(
+                        LeaseGrpc.getLeaseTimeToLiveMethod(),
+                        MessageTranslation.of(
+                                LeaseTimeToLiveRequest.parser(),
+                                UnaryOperator.identity(),
+                                LeaseTimeToLiveResponse.parser(),
+                                this::timeToLiveResponse)),
+                entry(
+                        LockGrpc.getLockMethod(),
+                        MessageTranslation.of(
+                                LockRequest.parser(),
+                                lock -> lock.toBuilder().setName(addPrefix(lock.getName())).build(),
+                                LockResponse.parser(),
+                                message ->
+                                        message.toBuilder()
+                                                .setKey(stripPrefix(message.getKey()))
+                                                .build())),
+                entry(
+                        LockGrpc.getUnlockMethod(),
+                        MessageTranslation.of(
+                                UnlockRequest.parser(),
+                                message ->
+                                        message.toBuilder()
+                                                .setKey(addPrefix(message.getKey()))
+                                                .build(),
+                                UnlockResponse.parser(),
+                                UnaryOperator.identity())),
+                entry(
+                        ElectionGrpc.getCampaignMethod(),
+                        MessageTranslation.of(
+                                CampaignRequest.parser(),
+                                request ->
+                                        request.toBuilder()
+                                                .setName(addPrefix(request.getName()))
+                                                .build(),
+                                CampaignResponse.parser(),
+                                response ->
+                                        response.toBuilder()
+                                                .setLeader(
+                                                        leader(
+                                                                response.getLeader(),
+                                                                this::stripPrefix))
+                                                .build())),
+                entry(
+                        ElectionGrpc.getProclaimMethod(),
+                        MessageTranslation.of(
+                                ProclaimRequest.parser(),
+                                request ->
+                                        request.toBuilder()
+                                                .setLeader(
+                                                        leader(
+                                                                request.getLeader(),
+                                                                this::addPrefix))
+                                                .build(),
+                                ProclaimResponse.parser(),
+                                UnaryOperator.identity())),
+                entry(
+                        ElectionGrpc.getResignMethod(),
+                        MessageTranslation.of(
+                                ResignRequest.parser(),
+                                request ->
+                                        request.toBuilder()
+                                                .setLeader(
+                                                        leader(
+                                                                request.getLeader(),
+                                                                this::addPrefix))
+                                                .build(),
+                                ResignResponse.parser(),
+                                UnaryOperator.identity())),
+                entry(ElectionGrpc.getLeaderMethod(), leaderTranslation()),
+                entry(ElectionGrpc.getObserveMethod(), leaderTranslation()));
+    }
+
+    private static Map.Entry<String, MessageTranslation> entry(
+            MethodDescriptor<?, ?> method, MessageTranslation translation) {
+        return Map.entry(method.getFullMethodName(), translation);
+    }
+
+    /** How the messages of a method are translated. */
+    public MessageTranslation translationFor(MethodDescriptor<?, ?> method) {
+        return translations.getOrDefault(method.getFullMethodName(), MessageTranslation.NONE);
+    }
+
+    // ---- keys
+
+    private ByteString addPrefix(ByteString key) {
+        return prefix.concat(key);
+    }
+
+    /** An empty key is a mistake, which the member is to find. */
+    private ByteString prefixKey(ByteString key) {
+        return key.isEmpty() ? key : addPrefix(key);
+    }
+
+    /** A range to the end of all keys ends with the namespace. */
+    private ByteString prefixRangeEnd(ByteString end) {
+        if (end.isEmpty()) {
+            return end;
+        }
+        return end.equals(Keys.unboundedEnd()) ? Keys.prefixEnd(prefix) : addPrefix(end);
+    }
+
+    private ByteString stripPrefix(ByteString key) {
+        return key.startsWith(prefix) ? key.substring(prefix.size()) : key;
+    }
+
+    private KeyValue stripPrefix(KeyValue kv) {
+        return kv.toBuilder().setKey(stripPrefix(kv.getKey())).build();
+    }
+
+    private List<KeyValue> stripPrefix(List<KeyValue> pairs) {
+        return pairs.stream().map(this::stripPrefix).toList();
+    }
+
+    // ---- requests and answers
+
+    private RangeRequest rangeRequest(RangeRequest range) {
+        return range.toBuilder()
+                .setKey(prefixKey(range.getKey()))
+                .setRangeEnd(prefixRangeEnd(range.getRangeEnd()))
+                .build();
+    }
+
+    private RangeResponse rangeResponse(RangeResponse response) {
+        return response.toBuilder()
+                .clearKvs()
+                .addAllKvs(stripPrefix(response.getKvsList()))
+                .build();
+    }
+
+    private RangeStreamResponse rangeStreamResponse(RangeStreamResponse chunk) {
+        return chunk.toBuilder().setRangeResponse(rangeResponse(chunk.getRangeResponse())).build();
+    }
+
+    private PutRequest putRequest(PutRequest put) {
+        return put.toBuilder().setKey(prefixKey(put.getKey())).build();
+    }
+
+    private PutResponse putResponse(PutResponse put) {
+        return put.hasPrevKv()
+                ? put.toBuilder().setPrevKv(stripPrefix(put.getPrevKv())).build()
+                : put;
+    }
+
+    private DeleteRangeRequest deleteRequest(DeleteRangeRequest delete) {
+        return delete.toBuilder()
+                .setKey(prefixKey(delete.getKey()))
+                .setRangeEnd(prefixRangeEnd(delete.getRangeEnd()))
+                .build();
+    }
+
+    private DeleteRangeResponse deleteResponse(DeleteRangeResponse response) {
+        return response.toBuilder()
+                .clearPrevKvs()
+                .addAllPrevKvs(stripPrefix(response.getPrevKvsList()))
+                .build();
+    }
+
+    private TxnRequest txnRequest(TxnRequest txn) {
+        return txn.toBuilder()
+                .clearCompare()
+                .addAllCompare(txn.getCompareList().stream().map(this::compare).toList())
+                .clearSuccess()
+                .addAllSuccess(txn.getSuccessList().stream().map(this::requestOp).toList())
+                .clearFailure()
+                .addAllFailure(txn.getFailureList().stream().map(this::requestOp).toList())
+                .build();
+    }
+
+    private Compare compare(Compare compare) {
+        return compare.toBuilder()
+                .setKey(prefixKey(compare.getKey()))
+                .setRangeEnd(prefixRangeEnd(compare.getRangeEnd()))
+                .build();
+    }
+
+    private RequestOp requestOp(RequestOp operation) {
+        RequestOp.Builder prefixed = operation.toBuilder();
+        switch (operation.getRequestCase()) {
+            case REQUEST_RANGE ->
+                    prefixed.setRequestRange(rangeRequest(operation.getRequestRange()));
+            case REQUEST_PUT -> prefixed.setRequestPut(putRequest(operation.getRequestPut()));
+            case REQUEST_DELETE_RANGE ->
+                    prefixed.setRequestDeleteRange(
+                            deleteRequest(operation.getRequestDeleteRange()));
+            case REQUEST_TXN -> prefixed.setRequestTxn(txnRequest(operation.getRequestTxn()));
+            case REQUEST_NOT_SET -> {}
+        }
+        return prefixed.build();
+    }
+
+    private TxnResponse txnResponse(TxnResponse txn) {
+        return txn.toBuilder()
+                .clearResponses()
+                .addAllResponses(txn.getResponsesList().stream().map(this::responseOp).toList())
+                .build();
+    }
+
+    private ResponseOp responseOp(ResponseOp response) {
+        ResponseOp.Builder stripped = response.toBuilder();
+        switch (response.getResponseCase()) {
+            case RESPONSE_RANGE ->
+                    stripped.setResponseRange(rangeResponse(response.getResponseRange()));
+            case RESPONSE_PUT -> stripped.setResponsePut(putResponse(response.getResponsePut()));
+            case RESPONSE_DELETE_RANGE ->
+                    stripped.setResponseDeleteRange(
+                            deleteResponse(response.getResponseDeleteRange()));
+            case RESPONSE_TXN -> stripped.setResponseTxn(txnResponse(response.getResponseTxn()));
+            case RESPONSE_NOT_SET -> {}
+        }
+        return stripped.build();
+    }
+
+    /** Keys of others on the same lease are none of the client's business. */
+    private LeaseTimeToLiveResponse timeToLiveResponse(LeaseTimeToLiveResponse lease) {
+        return lease.toBuilder()
+                .clearKeys()
+                .addAllKeys(
+                        lease.getKeysList().stream()
+                                .filter(key -> key.startsWith(prefix))
+                                .map(this::stripPrefix)
+                                .toList())
+                .build();
+    }
+
+    private static LeaderKey leader(LeaderKey leader, UnaryOperator<ByteString> mapper) {
+        return leader.toBuilder()
+                .setName(mapper.apply(leader.getName()))
+                .setKey(mapper.apply(leader.getKey()))
+                .build();
+    }
+
+    private MessageTranslation leaderTranslation() {
+        return MessageTranslation.of(
+                LeaderRequest.parser(),
+                request -> request.toBuilder().setName(addPrefix(request.getName())).build(),
+                LeaderResponse.parser(),
+                response -> response.toBuilder().setKv(stripPrefix(response.getKv())).build());
+    }
+
+    // ---- watches
+
+    /** What a member is to watch. An empty key stands for the smallest one. */
+    public WatchCreateRequest watchRequest(WatchCreateRequest request) {
+        if (prefix.isEmpty()) {
+            return request;
+        }
+        ByteString key = request.getKey().isEmpty() ? SMALLEST_KEY : request.getKey();
+        return request.toBuilder()
+                .setKey(addPrefix(key))
+                .setRangeEnd(prefixRangeEnd(request.getRangeEnd()))
+                .build();
+    }
+
+    /** A member's answer on a watch stream, on the wire. */
+    public byte[] watchResponse(byte[] message) {
+        if (prefix.isEmpty()) {
+            return message;
+        }
+        WatchResponse response = MessageTranslation.parse(WatchResponse.parser(), message);
+        return response.toBuilder()
+                .clearEvents()
+                .addAllEvents(response.getEventsList().stream().map(this::event).toList())
+                .build()
+                .toByteArray();
+    }
+
+    private Event event(Event event) {
+        Event.Builder stripped = event.toBuilder().setKv(stripPrefix(event.getKv()));
+        return event.hasPrevKv()
+                ? stripped.setPrevKv(stripPrefix(event.getPrevKv())).build()
+                : stripped.build();
+    }
+}

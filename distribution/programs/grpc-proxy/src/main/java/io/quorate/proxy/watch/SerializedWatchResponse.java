@@ -1,0 +1,120 @@
+package io.quorate.proxy.watch;
+
+import com.google.protobuf.CodedOutputStream;
+
+import io.grpc.KnownLength;
+import io.grpc.MethodDescriptor;
+import io.quorate.api.proto.WatchResponse;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+
+/**
+ * An answer on its way to a client: a few bytes of its own, and events that it shares with all
+ * clients that see them.
+ */
+public record SerializedWatchResponse(byte[] envelope, EncodedEvents events) {
+    private static final int WATCH_ID_FIELD = 2;
+    private static final int FRAGMENT_FIELD = 7;
+
+    /** What the queue of a client counts for an answer, beside its events. */
+    private static final int OVERHEAD_BYTES = 64;
+
+    /** An answer without events. */
+    static SerializedWatchResponse of(WatchResponse message) {
+        return new SerializedWatchResponse(message.toByteArray(), EncodedEvents.NONE);
+    }
+
+    /**
+     * Events for a watch.
+     *
+     * @param header the answer's first field, as it stands on the wire
+     * @param fragment whether other events of the same answer follow (WA-21)
+     */
+    static SerializedWatchResponse of(
+            byte[] header, long watchId, boolean fragment, EncodedEvents events) {
+        int size = header.length;
+        if (watchId != 0) {
+            size += CodedOutputStream.computeInt64Size(WATCH_ID_FIELD, watchId);
+        }
+        if (fragment) {
+            size += CodedOutputStream.computeBoolSize(FRAGMENT_FIELD, true);
+        }
+        byte[] envelope = new byte[size];
+        CodedOutputStream out = CodedOutputStream.newInstance(envelope);
+        try {
+            out.writeRawBytes(header);
+            if (watchId != 0) {
+                out.writeInt64(WATCH_ID_FIELD, watchId);
+            }
+            if (fragment) {
+                out.writeBool(FRAGMENT_FIELD, true);
+            }
+            out.checkNoSpaceLeft();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e); // an array does no I/O
+        }
+        return new SerializedWatchResponse(envelope, events);
+    }
+
+    /** What it costs while it waits. */
+    int queuedBytes() {
+        return OVERHEAD_BYTES + events.bytes().length;
+    }
+
+    /** Writes answers; a server has no use for reading them. */
+    enum Marshaller implements MethodDescriptor.Marshaller<SerializedWatchResponse> {
+        INSTANCE;
+
+        @Override
+        public InputStream stream(SerializedWatchResponse response) {
+            return new ConcatenatedStream(response.envelope, response.events.bytes());
+        }
+
+        @Override
+        public SerializedWatchResponse parse(InputStream stream) {
+            throw new UnsupportedOperationException("a client reads WatchResponse");
+        }
+    }
+
+    /** Two arrays, one behind the other, copied once by their reader. */
+    private static final class ConcatenatedStream extends InputStream implements KnownLength {
+        private final byte[] head;
+        private final byte[] tail;
+        private int position;
+
+        ConcatenatedStream(byte[] head, byte[] tail) {
+            this.head = head;
+            this.tail = tail;
+        }
+
+        @Override
+        public int available() {
+            return head.length + tail.length - position;
+        }
+
+        @Override
+        public int read() {
+            if (available() == 0) {
+                return -1;
+            }
+            int next = position++;
+            return 255 & (next < head.length ? head[next] : tail[next - head.length]);
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) {
+            if (available() == 0) {
+                return length == 0 ? 0 : -1;
+            }
+            boolean inHead = position < head.length;
+            byte[] source = inHead ? head : tail;
+            int start = inHead ? position : position - head.length;
+            int copied = Math.min(length, source.length - start);
+            System.arraycopy(source, start, target, offset, copied);
+            position += copied;
+            return copied;
+        }
+    }
+}

@@ -1,0 +1,159 @@
+package io.quorate.proxy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.Keys;
+import io.quorate.api.client.RetryPolicy;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.AuthEnableRequest;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthRoleAddRequest;
+import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.AuthUserGrantRoleRequest;
+import io.quorate.api.proto.auth.Permission;
+import io.quorate.proxy.TestMember.ClientListener;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.util.List;
+
+/** Each client of the proxy is the user that it says it is (GP-12). */
+@Timeout(120)
+final class ProxyAuthTest {
+    private static TestMember member;
+    private static ClientListener listener;
+    private static GrpcProxy proxy;
+    private static Client root;
+
+    @BeforeAll
+    static void start() {
+        member = new TestMember();
+        listener = member.openListener();
+        proxy = TestProxies.start(ClientConfig.of(listener.endpoint()));
+        try (Client anonymous = client("", "")) {
+            addUser(anonymous, "root", "root");
+            addRole(anonymous, "reader", "secret/", Permission.Type.READ);
+            for (String name : List.of("alice", "ann")) {
+                addUser(anonymous, name, "reader");
+            }
+            addUser(anonymous, "bob", "");
+            call(anonymous, AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
+        }
+        root = client("root", "pw");
+    }
+
+    @AfterAll
+    static void stop() {
+        root.close();
+        proxy.close();
+        member.close();
+    }
+
+    private static void addUser(Client client, String name, String role) {
+        call(
+                client,
+                AuthGrpc.getUserAddMethod(),
+                AuthUserAddRequest.newBuilder().setName(name).setPassword("pw").build());
+        if (role.equals("root")) {
+            call(
+                    client,
+                    AuthGrpc.getRoleAddMethod(),
+                    AuthRoleAddRequest.newBuilder().setName(role).build());
+        }
+        if (!role.isEmpty()) {
+            call(
+                    client,
+                    AuthGrpc.getUserGrantRoleMethod(),
+                    AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(role).build());
+        }
+    }
+
+    private static void addRole(Client client, String name, String prefix, Permission.Type type) {
+        call(
+                client,
+                AuthGrpc.getRoleAddMethod(),
+                AuthRoleAddRequest.newBuilder().setName(name).build());
+        call(
+                client,
+                AuthGrpc.getRoleGrantPermissionMethod(),
+                AuthRoleGrantPermissionRequest.newBuilder()
+                        .setName(name)
+                        .setPerm(
+                                Permission.newBuilder()
+                                        .setKey(Keys.of(prefix))
+                                        .setRangeEnd(Keys.prefixEnd(Keys.of(prefix)))
+                                        .setPermType(type))
+                        .build());
+    }
+
+    private static <Q, S> S call(Client client, MethodDescriptor<Q, S> method, Q request) {
+        return client.call(method, request, RetryPolicy.NON_IDEMPOTENT);
+    }
+
+    private static Client client(String name, String password) {
+        ClientConfig config = ClientConfig.of(proxy.address().text());
+        return Client.connect(name.isEmpty() ? config : config.withCredentials(name, password));
+    }
+
+    @Test
+    @Tag("GP-12")
+    void requestsAreAuthorizedWithClientToken() {
+        root.kv().put("secret/a", "1");
+        try (Client alice = client("alice", "pw");
+                Client bob = client("bob", "pw")) {
+            assertEquals("1", alice.kv().get("secret/a").orElseThrow().getValue().toStringUtf8());
+            assertDenied(() -> alice.kv().put("secret/a", "2"));
+            assertDenied(() -> bob.kv().get("secret/a"));
+        }
+    }
+
+    private static void assertDenied(Runnable call) {
+        Status status = assertThrows(StatusRuntimeException.class, call::run).getStatus();
+        assertEquals("etcdserver: permission denied", status.getDescription());
+        assertEquals(Status.Code.PERMISSION_DENIED, status.getCode());
+    }
+
+    /** A user who may see a range shares the watch there is; one who may not gets nothing of it. */
+    @Test
+    @Tag("GP-04")
+    @Tag("GP-12")
+    void onlyAuthorizedUsersShareUpstreamWatch() {
+        long base = member.revision();
+        try (Client alice = client("alice", "pw");
+                Client ann = client("ann", "pw");
+                Client bob = client("bob", "pw");
+                TestWatchStream aliceWatch = watch(alice, base);
+                TestWatchStream annWatch = watch(ann, base);
+                TestWatchStream bobWatch = watch(bob, base)) {
+            aliceWatch.expect("0 created @0");
+            annWatch.expect("0 created @0");
+            bobWatch.expect(
+                    "-1 created canceled @0: rpc error: code = PermissionDenied desc ="
+                            + " etcdserver: permission denied");
+            TestMember.await("one watch", () -> member.watcherCount() == 1);
+            TestMember.await("one stream", () -> member.watchStreamCount() == 1);
+            root.kv().put("secret/b", "2");
+            aliceWatch.expect("0 @1: secret/b=2 (1)");
+            annWatch.expect("0 @1: secret/b=2 (1)");
+            // The watch goes on when the one with whose token it was made has gone.
+            aliceWatch.cancel(0);
+            aliceWatch.expect("0 canceled @1");
+            root.kv().put("secret/b", "3");
+            annWatch.expect("0 @2: secret/b=3 (2)");
+        }
+    }
+
+    private static TestWatchStream watch(Client client, long base) {
+        return new TestWatchStream(client, base).create(TestWatchStream.prefix("secret/"));
+    }
+}

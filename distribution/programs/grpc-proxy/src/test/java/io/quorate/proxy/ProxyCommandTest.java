@@ -1,0 +1,196 @@
+package io.quorate.proxy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.client.Client;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.connection.ClientTlsConfig;
+import io.quorate.api.dns.testing.FakeNameServer;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.terminal.Terminal;
+import io.quorate.proxy.TestMember.ClientListener;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+import javax.net.ssl.HttpsURLConnection;
+
+/** {@code etcd grpc-proxy start}: what its flags make, and what they are refused with. */
+@Timeout(120)
+final class ProxyCommandTest {
+    private static final String DNS_SERVER_PROPERTY = "java.naming.provider.url";
+
+    /** Of a user, and good for a hundred years. */
+    private static final String CERTIFICATE_WITH_COMMON_NAME =
+            """
+            -----BEGIN CERTIFICATE-----
+            MIIBdzCCAR2gAwIBAgIUQb9gpVwRtKx3axJ0r1/0Kpcq/AwwCgYIKoZIzj0EAwIw
+            EDEOMAwGA1UEAwwFYWxpY2UwIBcNMjYxMjIwMDYxMzQ1WhgPMjEyNjExMjYwNjEz
+            NDVaMBAxDjAMBgNVBAMMBWFsaWNlMFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAE
+            cBxNtvDwqqj+6BHd6wvubfEl5QZwyDz3NbK8pzgDmytmt9/4XpAZHD6tT5DTej5u
+            oYwtiUEcf9p3nFcHRLyqRaNTMFEwHQYDVR0OBBYEFFNW32XmxmOjDvJ65+/d6cly
+            ftNuMB8GA1UdIwQYMBaAFFNW32XmxmOjDvJ65+/d6clyftNuMA8GA1UdEwEB/wQF
+            MAMBAf8wCgYIKoZIzj0EAwIDSAAwRQIgZ62SJDGAjV2Vfrs6nYcqwtuCKbVtzcCF
+            CtiCHYAH48QCIQCsGbMr7hdX43bN7O1uHp5Rda5Gxp+HmmXmtQkwYnNcsw==
+            -----END CERTIFICATE-----
+            """;
+
+    @TempDir private Path directory;
+
+    private static String startupError(String... flags) {
+        ByteArrayOutputStream err = new ByteArrayOutputStream();
+        Terminal terminal =
+                new Terminal(InputStream.nullInputStream(), new ByteArrayOutputStream(), err);
+        List<String> args = new ArrayList<>(List.of("grpc-proxy", "start"));
+        args.addAll(List.of(flags));
+        assertEquals(1, new ProxyCommand(terminal, () -> {}).run(args));
+        return err.toString(StandardCharsets.UTF_8).lines().findFirst().orElse("");
+    }
+
+    @ParameterizedTest
+    @Tag("GP-19")
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "--resolver-prefix=p | invalid resolver-ttl 0",
+                "--resolver-ttl=5 | invalid resolver-prefix \"\"",
+                "--resolver-prefix=p --resolver-ttl=5 --advertise-client-url= | invalid"
+                        + " advertise-client-url \"\"",
+                "--auto-tls --self-signed-cert-validity=0 | selfSignedCertValidity is invalid,it"
+                        + " should be greater than 0",
+                "--tls-min-version=TLS1.1 | tls-min-version is invalid: unexpected TLS version"
+                        + " \"TLS1.1\" (must be one of: TLS1.2, TLS1.3)",
+                "--tls-min-version=TLS1.3 --tls-max-version=TLS1.2 | min version (TLS1.3) is"
+                        + " greater than max version (TLS1.2)",
+                "--cert-file=c | KeyFile and CertFile must both be present[key: , cert: c]",
+                "--cacert=/none | open /none: no such file or directory",
+                "--experimental-leasing-prefix=p | --experimental-leasing-prefix is not supported;"
+                        + " leave it out: all reads go to members",
+                "--bogus | Error: unknown flag: --bogus",
+            })
+    void invalidFlagsAreRejectedWithEtcdMessages(String flags, String error) {
+        assertEquals(error, startupError(flags.split(" ")));
+    }
+
+    @Test
+    @Tag("GP-12")
+    void clientCertificateWithCommonNameIsRejected() throws Exception {
+        Path certificate = directory.resolve("named.pem");
+        Files.writeString(certificate, CERTIFICATE_WITH_COMMON_NAME);
+        String error =
+                startupError("--cert", certificate.toString(), "--key", certificate.toString());
+        assertTrue(
+                error.startsWith("cert has non empty Common Name (alice): " + certificate), error);
+    }
+
+    @Test
+    @Tag("GP-02")
+    void discoversMembersFromSrvRecords() throws Exception {
+        String plain = "_etcd-client._tcp.example.test";
+        var records =
+                Map.of(plain, List.of(new FakeNameServer.Service(0, 0, 2379, "m1.example.test")));
+        try (FakeNameServer server = new FakeNameServer(records)) {
+            System.setProperty(DNS_SERVER_PROPERTY, "dns://127.0.0.1:" + server.port());
+            assertEquals(
+                    "no SRV record of example.test is secure; accept the others with"
+                            + " --insecure-discovery, or name members with --endpoints",
+                    startupError("--discovery-srv=example.test"));
+            ProxyConfig config =
+                    parseConfig("--discovery-srv=example.test", "--insecure-discovery");
+            assertEquals(
+                    List.of("http://m1.example.test:2379"), config.upstream().client().endpoints());
+        } finally {
+            System.clearProperty(DNS_SERVER_PROPERTY);
+        }
+    }
+
+    @Test
+    @Tag("GP-03")
+    void flagsAreMappedToConfig() throws Exception {
+        ProxyConfig config =
+                parseConfig(
+                        "--namespace=n/",
+                        "--experimental-serializable-ordering",
+                        "--experimental-enable-grpc-logging",
+                        "--resolver-prefix=p",
+                        "--resolver-ttl=60",
+                        "--advertise-client-url=here:1",
+                        "--enable-pprof",
+                        "--debug");
+        assertEquals("n/", config.upstream().namespace());
+        assertTrue(config.upstream().monotonicReads());
+        assertTrue(config.listener().logRequests());
+        assertEquals("here:1", config.advertisedAddress());
+        assertEquals(Optional.of(new ProxyConfig.Registry("p", 60)), config.registry());
+    }
+
+    /** TLS between the client and the first proxy, and between that and the second. */
+    @Test
+    @Tag("GP-01")
+    @Tag("GP-13")
+    @Tag("GP-15")
+    void proxyTerminatesAndOriginatesTls() throws Exception {
+        try (TestMember member = new TestMember();
+                ClientListener listener = member.openListener();
+                GrpcProxy secure =
+                        start(
+                                "--listen-addr=127.0.0.1:0",
+                                "--endpoints=" + listener.endpoint(),
+                                "--auto-tls",
+                                "--data-dir=" + directory)) {
+            Path certificate = directory.resolve("fixtures/proxy/cert.pem");
+            try (GrpcProxy plain =
+                            start(
+                                    "--listen-addr=127.0.0.1:0",
+                                    "--endpoints=" + secure.address().text(),
+                                    "--cacert=" + certificate);
+                    Client plaintext = TestMember.client(plain.address().text());
+                    Client encrypted =
+                            Client.connect(
+                                    ClientConfig.of(secure.address().text())
+                                            .withTls(ClientTlsConfig.trusting(certificate)))) {
+                assertEquals("https", secure.address().scheme());
+                String body = httpsGet(secure.address().text() + "/proxy/metrics", certificate);
+                assertTrue(body.contains("\netcd_grpc_proxy_"), body);
+                plaintext.kv().put("a", "b");
+                assertEquals(
+                        Optional.of("b"),
+                        encrypted.kv().get("a").map(kv -> kv.getValue().toStringUtf8()));
+            }
+        }
+    }
+
+    /** By HTTP/1.1, as {@code curl --http1.1}. */
+    private static String httpsGet(String url, Path trusted) throws Exception {
+        var connection = (HttpsURLConnection) URI.create(url).toURL().openConnection();
+        connection.setSSLSocketFactory(
+                ClientTlsConfig.trusting(trusted).context().getSocketFactory());
+        try (InputStream body = connection.getInputStream()) {
+            return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
+    private static GrpcProxy start(String... flags) throws Exception {
+        return GrpcProxy.start(parseConfig(flags));
+    }
+
+    private static ProxyConfig parseConfig(String... flags) throws Exception {
+        return ProxyFlags.toConfig(FlagValues.parse(List.of(ProxyFlags.ALL), List.of(flags)));
+    }
+}

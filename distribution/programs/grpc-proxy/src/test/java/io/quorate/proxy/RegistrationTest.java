@@ -1,0 +1,56 @@
+package io.quorate.proxy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.api.client.Client;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.Member;
+import io.quorate.proxy.TestMember.ClientListener;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.net.InetAddress;
+import java.util.List;
+
+/** Proxies that clients find by asking any of them for the members. */
+@Timeout(120)
+final class RegistrationTest {
+    private static List<String> urls(Client client) {
+        return client.cluster().list(true).getMembersList().stream()
+                .flatMap(member -> member.getClientURLsList().stream())
+                .toList();
+    }
+
+    @Test
+    @Tag("GP-09")
+    @Tag("SD-60")
+    @Tag("GP-10")
+    void memberListReturnsRegisteredProxiesOnly() throws Exception {
+        try (TestMember member = new TestMember();
+                ClientListener listener = member.openListener();
+                Client direct = TestMember.client(listener.endpoint());
+                GrpcProxy first =
+                        TestProxies.startRegistered("one:1", ClientConfig.of(listener.endpoint()));
+                Client client = TestMember.client(first.address().text())) {
+            try (GrpcProxy second =
+                    TestProxies.startRegistered("two:2", ClientConfig.of(listener.endpoint()))) {
+                TestMember.await("two proxies", () -> urls(client).size() == 2);
+                assertEquals(List.of("one:1", "two:2"), urls(client));
+                assertEquals(second.address().port(), second.address().port());
+            }
+            // It has taken itself off the list; etcd's own stays there until its lease ends.
+            assertEquals(List.of("one:1"), urls(client));
+            String host = InetAddress.getLocalHost().getHostName();
+            Member remaining = client.cluster().list(true).getMembers(0);
+            assertEquals(host, remaining.getName());
+            assertEquals(0, remaining.getID());
+            assertEquals(
+                    "{\"Op\":0,\"Addr\":\"one:1\",\"Metadata\":\"{\\\"name\\\":\\\""
+                            + host
+                            + "\\\"}\"}",
+                    direct.kv().get("proxies/one:1").orElseThrow().getValue().toStringUtf8());
+        }
+    }
+}

@@ -1,0 +1,171 @@
+package io.quorate.proxy;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.ServerServiceDefinition;
+import io.helidon.webserver.http.HttpRouting;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.api.http.grpc.server.TrafficListener;
+import io.quorate.api.http.server.HttpListener;
+import io.quorate.api.http.server.http2.GrpcEndpoint;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.fixtures.InMemoryStorageEnv;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.service.v3.V3Services;
+import io.quorate.engine.service.v3.service.ServiceSettings;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/**
+ * A member in this process, in memory. It is reached by {@link ClientListener}s: addresses that a
+ * test can shut while the member goes on, as if another member of the same cluster had the others.
+ */
+public final class TestMember implements AutoCloseable {
+    private static final long TIMEOUT_SECONDS = 60;
+
+    private final MemoryStorageProvider storage = new MemoryStorageProvider();
+    private final Node node;
+    private final MetricRegistry rpcMetrics = new MetricRegistry();
+    private final List<ServerServiceDefinition> services;
+    private final List<ClientListener> listeners = new ArrayList<>();
+
+    public TestMember() {
+        node =
+                Node.start(
+                        NodeConfig.single(
+                                "m",
+                                List.of("http://127.0.0.1:2379"),
+                                List.of("http://127.0.0.1:2380"),
+                                "t"),
+                        storage.openLog(new InMemoryStorageEnv()),
+                        storage.openState(new InMemoryStorageEnv()),
+                        new MetricRegistry(),
+                        failure -> {
+                            throw new AssertionError("the member failed", failure);
+                        });
+        node.ready().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+        services =
+                V3Services.create(
+                        node,
+                        new ServiceSettings(
+                                ServiceSettings.DEFAULT_MAX_REQUEST_BYTES,
+                                ServiceSettings.DEFAULT_MAX_TXN_OPS,
+                                ServiceSettings.DEFAULT_QUOTA_BYTES,
+                                ServiceSettings.DEFAULT_SLOW_REQUEST_THRESHOLD,
+                                ServiceSettings.MIN_WATCH_PROGRESS_INTERVAL,
+                                false,
+                                4),
+                        rpcMetrics);
+    }
+
+    /** Calls of a method that were ever begun. */
+    public double startedRpcs(String method) {
+        StringBuilder text = new StringBuilder();
+        try {
+            rpcMetrics.writeText(text);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return text.toString()
+                .lines()
+                .filter(line -> line.startsWith("grpc_server_started_total{"))
+                .filter(line -> line.contains("\"" + method + "\""))
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.indexOf(' '))))
+                .sum();
+    }
+
+    /** Watches that the member has now, of all clients. */
+    public int watcherCount() {
+        return node.state().watches().watcherCount();
+    }
+
+    /** Watch streams that the member has now. */
+    int watchStreamCount() {
+        return node.state().watches().streamCount();
+    }
+
+    public long revision() {
+        return node.state().revision();
+    }
+
+    public ClientListener openListener() {
+        ClientListener listener = new ClientListener(services);
+        listeners.add(listener);
+        return listener;
+    }
+
+    public static Client client(String... endpoints) {
+        return Client.connect(
+                ClientConfig.of(endpoints)
+                        .withTimeouts(Duration.ofSeconds(5), Duration.ofSeconds(TIMEOUT_SECONDS)));
+    }
+
+    public static void await(String description, BooleanSupplier condition) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        while (!condition.getAsBoolean()) {
+            assertTrue(System.nanoTime() - deadline < 0, "it never came to be: " + description);
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
+    }
+
+    @Override
+    public void close() {
+        listeners.forEach(ClientListener::close);
+        node.close();
+    }
+
+    /** An address of the member. */
+    public static final class ClientListener implements AutoCloseable {
+        private final AtomicReference<GrpcEndpoint> mount = new AtomicReference<>();
+        private final HttpListener listener;
+
+        private ClientListener(List<ServerServiceDefinition> services) {
+            listener =
+                    HttpListener.start(
+                            MemberUrl.parse("http://127.0.0.1:0"),
+                            HttpRouting.builder()
+                                    .get(
+                                            "/metrics",
+                                            (request, response) ->
+                                                    response.send("of_a_member 1\n")),
+                            Optional.empty(),
+                            false,
+                            web ->
+                                    mount.set(
+                                            GrpcEndpoint.install(
+                                                    web,
+                                                    services,
+                                                    GrpcServerSettings.DEFAULTS,
+                                                    TrafficListener.NONE)));
+        }
+
+        public String endpoint() {
+            return listener.boundUrl().text();
+        }
+
+        int connections() {
+            return mount.get().connectionCount();
+        }
+
+        /** As if the member had been killed: connections end at once, new ones are refused. */
+        @Override
+        public void close() {
+            mount.get().close();
+            listener.close();
+        }
+    }
+}

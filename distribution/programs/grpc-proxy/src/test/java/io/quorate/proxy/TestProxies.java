@@ -1,0 +1,54 @@
+package io.quorate.proxy;
+
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.grpc.server.GrpcServerSettings;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Proxies in this process, on ports that the system chooses. */
+public final class TestProxies {
+    private TestProxies() {}
+
+    public static GrpcProxy start(ClientConfig cluster) {
+        return GrpcProxy.start(config(cluster));
+    }
+
+    static ProxyConfig config(ClientConfig cluster) {
+        return new ProxyConfig(
+                LISTENER,
+                new ProxyConfig.UpstreamConfig(cluster, Duration.ZERO, "", false),
+                "127.0.0.1:23790",
+                Optional.empty());
+    }
+
+    /** One whose clients have a part of the keys to themselves. */
+    public static GrpcProxy startWithNamespace(String prefix, ClientConfig cluster) {
+        return GrpcProxy.start(
+                new ProxyConfig(
+                        LISTENER,
+                        new ProxyConfig.UpstreamConfig(cluster, Duration.ZERO, prefix, false),
+                        "127.0.0.1:23790",
+                        Optional.empty()));
+    }
+
+    /** One that registers for others. */
+    static GrpcProxy startRegistered(String address, ClientConfig cluster) {
+        return GrpcProxy.start(
+                new ProxyConfig(
+                        LISTENER,
+                        new ProxyConfig.UpstreamConfig(cluster, Duration.ZERO, "", false),
+                        address,
+                        Optional.of(new ProxyConfig.Registry("proxies", 60))));
+    }
+
+    static final ProxyConfig.ListenerConfig LISTENER =
+            new ProxyConfig.ListenerConfig(
+                    MemberUrl.parse("http://127.0.0.1:0"),
+                    List.of(),
+                    Optional.empty(),
+                    GrpcServerSettings.DEFAULTS,
+                    false);
+}

@@ -1,0 +1,135 @@
+package io.quorate.proxy.kv;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.api.client.Keys;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.proxy.upstream.CallerMetadata;
+import io.quorate.proxy.upstream.UnaryCall;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+
+/** The cache before members that answer each read with another text. */
+@Tag("GP-07")
+final class RangeCacheTest {
+    private static final CallerMetadata ANONYMOUS = new CallerMetadata("", false, "");
+    private static final CallerMetadata ALICE = new CallerMetadata("token", false, "");
+
+    private long now;
+    private int upstreamCalls;
+    private final RangeCache cache = new RangeCache(new MetricRegistry(), () -> now);
+    private final UnaryCall upstream = (request, caller) -> bytes("answer " + ++upstreamCalls);
+    private final UnaryCall reads = cache.cacheReads(upstream);
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static RangeRequest.Builder key(String key) {
+        return RangeRequest.newBuilder().setKey(Keys.of(key));
+    }
+
+    private static RangeRequest.Builder prefix(String prefix) {
+        return key(prefix).setRangeEnd(Keys.prefixEnd(Keys.of(prefix)));
+    }
+
+    private String read(RangeRequest.Builder request, CallerMetadata caller) {
+        return new String(
+                reads.invoke(request.build().toByteArray(), caller), StandardCharsets.UTF_8);
+    }
+
+    private String readSerializable(RangeRequest.Builder request) {
+        return read(request.setSerializable(true), ANONYMOUS);
+    }
+
+    @Test
+    void serializableReadIsServedFromCache() {
+        assertEquals("answer 1", read(key("a"), ANONYMOUS));
+        assertEquals("answer 1", readSerializable(key("a")));
+        assertEquals("answer 2", read(key("a"), ANONYMOUS));
+        assertEquals("answer 2", readSerializable(key("a")));
+        assertEquals("answer 3", readSerializable(key("a").setKeysOnly(true)));
+    }
+
+    @Test
+    void writesInvalidateOverlappingEntries() {
+        readSerializable(key("a"));
+        readSerializable(key("b"));
+        readSerializable(prefix("a"));
+        UnaryCall write = (request, caller) -> bytes("done");
+        var put = PutRequest.newBuilder().setKey(Keys.of("a")).build().toByteArray();
+        cache.invalidateOnPut(write).invoke(put, ALICE);
+        assertEquals("answer 4", readSerializable(key("a")));
+        assertEquals("answer 2", readSerializable(key("b")));
+        assertEquals("answer 5", readSerializable(prefix("a")));
+        var delete =
+                DeleteRangeRequest.newBuilder()
+                        .setKey(Keys.of("b"))
+                        .setRangeEnd(Keys.unboundedEnd())
+                        .build();
+        cache.invalidateOnDelete(write).invoke(delete.toByteArray(), ANONYMOUS);
+        assertEquals("answer 4", readSerializable(key("a")));
+        assertEquals("answer 6", readSerializable(key("b")));
+        var txn =
+                TxnRequest.newBuilder()
+                        .addFailure(
+                                RequestOp.newBuilder()
+                                        .setRequestPut(
+                                                PutRequest.newBuilder().setKey(Keys.of("b"))));
+        cache.invalidateOnTxn(write).invoke(txn.build().toByteArray(), ANONYMOUS);
+        assertEquals("answer 7", readSerializable(key("b")));
+        cache.invalidateAll(write).invoke(new byte[0], ANONYMOUS);
+        assertEquals("answer 8", readSerializable(key("a")));
+    }
+
+    /** Its answer may be from before the write, and nobody would ever correct it. */
+    @Test
+    void readConcurrentWithWriteIsNotCached() {
+        var put = PutRequest.newBuilder().setKey(Keys.of("a")).build().toByteArray();
+        UnaryCall racingRead =
+                cache.cacheReads((request, caller) -> {
+                    cache.invalidateOnPut((written, writer) -> bytes("done"))
+                            .invoke(put, ANONYMOUS);
+                    return bytes("before the write");
+                });
+        racingRead.invoke(key("a").build().toByteArray(), ANONYMOUS);
+        assertEquals("answer 1", readSerializable(key("a")));
+    }
+
+    @Test
+    void authenticatedRequestsBypassCache() {
+        assertEquals("answer 1", read(key("a").setSerializable(true), ALICE));
+        assertEquals("answer 2", readSerializable(key("a")));
+        assertEquals("answer 3", read(key("a").setSerializable(true), ALICE));
+        assertEquals("answer 2", readSerializable(key("a")));
+    }
+
+    @Test
+    void entryExpiresAfterOneMinute() {
+        readSerializable(key("a"));
+        now += Duration.ofSeconds(59).toNanos();
+        assertEquals("answer 1", readSerializable(key("a")));
+        now += Duration.ofSeconds(2).toNanos();
+        assertEquals("answer 2", readSerializable(key("a")));
+    }
+
+    @Test
+    void leastRecentlyUsedEntryIsEvicted() {
+        for (int i = 0; i < 2048; i++) {
+            readSerializable(key("k" + i));
+        }
+        assertEquals("answer 1", readSerializable(key("k0")));
+        readSerializable(key("one more"));
+        assertEquals("answer 1", readSerializable(key("k0")));
+        assertEquals("answer 2050", readSerializable(key("k1")));
+    }
+}

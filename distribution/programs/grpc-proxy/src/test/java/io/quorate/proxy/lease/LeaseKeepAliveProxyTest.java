@@ -1,0 +1,74 @@
+package io.quorate.proxy.lease;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.api.client.BidiStream;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.LeaseKeepAliveRequest;
+import io.quorate.api.proto.LeaseKeepAliveResponse;
+import io.quorate.proxy.GrpcProxy;
+import io.quorate.proxy.TestMember;
+import io.quorate.proxy.TestMember.ClientListener;
+import io.quorate.proxy.TestProxies;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Clients that keep their leases alive through the proxy. */
+@Timeout(120)
+final class LeaseKeepAliveProxyTest {
+    private static void renew(
+            BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream, long lease) {
+        stream.send(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+    }
+
+    @Test
+    @Tag("GP-06")
+    void clientsShareOneUpstreamStreamAcrossFailover() {
+        try (TestMember member = new TestMember()) {
+            keepAlive(member, member.openListener(), member.openListener());
+        }
+    }
+
+    private static void keepAlive(TestMember member, ClientListener first, ClientListener second) {
+        try (GrpcProxy proxy = TestProxies.start(ClientConfig.of(first.endpoint()));
+                Client client = TestMember.client(proxy.address().text())) {
+            List<BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>> streams =
+                    new ArrayList<>();
+            List<Long> leases = new ArrayList<>();
+            for (int i = 0; i < 10; i++) {
+                leases.add(client.leases().grant(100 + i).getID());
+                streams.add(client.open(LeaseGrpc.getLeaseKeepAliveMethod(), Duration.ZERO));
+            }
+            for (int round = 0; round < 3; round++) {
+                for (int i = 0; i < 10; i++) {
+                    renew(streams.get(i), leases.get(i));
+                    renew(streams.get(i), 4711);
+                }
+                for (int i = 0; i < 10; i++) {
+                    LeaseKeepAliveResponse renewed = streams.get(i).next().orElseThrow();
+                    assertEquals(leases.get(i), renewed.getID());
+                    assertEquals(100 + i, renewed.getTTL());
+                    // One that is not there, or no more, has no time left.
+                    assertEquals(0, streams.get(i).next().orElseThrow().getTTL());
+                }
+                assertEquals(round == 0 ? 1 : 2, member.startedRpcs("LeaseKeepAlive"));
+                if (round == 0) {
+                    proxy.setEndpoints(List.of(second.endpoint()));
+                    first.close();
+                }
+            }
+            streams.getFirst().halfClose();
+            assertEquals(Optional.empty(), streams.getFirst().next());
+            streams.forEach(BidiStream::close);
+        }
+    }
+}

@@ -1,0 +1,189 @@
+package io.quorate.proxy.namespace;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.Keys;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.TxnResponse;
+import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.proxy.GrpcProxy;
+import io.quorate.proxy.TestMember;
+import io.quorate.proxy.TestMember.ClientListener;
+import io.quorate.proxy.TestProxies;
+import io.quorate.proxy.TestWatchStream;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Two proxies whose clients do not see each other's keys, and a client that sees all (GP-08). */
+@Tag("GP-08")
+@Timeout(120)
+final class NamespaceTest {
+    private static TestMember member;
+    private static GrpcProxy proxyA;
+    private static GrpcProxy proxyB;
+    private static Client clientA;
+    private static Client clientB;
+    private static Client direct;
+
+    @BeforeAll
+    static void start() {
+        member = new TestMember();
+        ClientListener listener = member.openListener();
+        proxyA = TestProxies.startWithNamespace("a/", ClientConfig.of(listener.endpoint()));
+        proxyB = TestProxies.startWithNamespace("b/", ClientConfig.of(listener.endpoint()));
+        clientA = TestMember.client(proxyA.address().text());
+        clientB = TestMember.client(proxyB.address().text());
+        direct = TestMember.client(listener.endpoint());
+    }
+
+    @AfterAll
+    static void stop() {
+        List.of(clientA, clientB, direct).forEach(Client::close);
+        List.of(proxyA, proxyB).forEach(GrpcProxy::close);
+        member.close();
+    }
+
+    private static List<String> keys(List<KeyValue> pairs) {
+        return pairs.stream().map(kv -> kv.getKey().toStringUtf8()).toList();
+    }
+
+    private static List<String> allKeys(Client client) {
+        return keys(client.kv().prefix(""));
+    }
+
+    @Test
+    void unboundedRangeIsLimitedToNamespace() {
+        direct.kv().put("a0", "after ours");
+        clientA.kv().put("k", "ours");
+        clientB.kv().put("k", "theirs");
+        assertEquals("ours", clientA.kv().get("k").orElseThrow().getValue().toStringUtf8());
+        assertEquals("theirs", direct.kv().get("b/k").orElseThrow().getValue().toStringUtf8());
+        assertEquals(List.of("k"), allKeys(clientA));
+        List<String> streamed = new ArrayList<>();
+        var range = RangeRequest.newBuilder().setKey(Keys.of("k")).setRangeEnd(Keys.unboundedEnd());
+        try (var chunks = clientA.kv().rangeStream(range.build(), Duration.ZERO)) {
+            for (var chunk = chunks.next(); chunk.isPresent(); chunk = chunks.next()) {
+                streamed.addAll(keys(chunk.get().getRangeResponse().getKvsList()));
+            }
+        }
+        assertEquals(List.of("k"), streamed);
+        assertTrue(clientA.kv().delete("k"));
+        assertEquals(List.of("k"), allKeys(clientB));
+        clientB.kv().delete("k");
+        direct.kv().delete("a0");
+    }
+
+    @Test
+    void emptyKeyIsRejected() {
+        StatusRuntimeException thrown =
+                assertThrows(
+                        StatusRuntimeException.class,
+                        () -> clientA.kv().range(RangeRequest.getDefaultInstance()));
+        assertEquals("etcdserver: key is not provided", thrown.getStatus().getDescription());
+    }
+
+    @Test
+    void transactionsAreNamespaced() {
+        direct.kv().put("t", "elsewhere");
+        Compare missing =
+                Compare.newBuilder()
+                        .setKey(Keys.of("t"))
+                        .setTarget(Compare.CompareTarget.VERSION)
+                        .setVersion(0)
+                        .build();
+        RequestOp put =
+                RequestOp.newBuilder()
+                        .setRequestPut(
+                                PutRequest.newBuilder()
+                                        .setKey(Keys.of("t"))
+                                        .setValue(Keys.of("inside")))
+                        .build();
+        RequestOp get =
+                RequestOp.newBuilder()
+                        .setRequestRange(RangeRequest.newBuilder().setKey(Keys.of("t")))
+                        .build();
+        TxnRequest nested = TxnRequest.newBuilder().addSuccess(get).build();
+        TxnResponse response =
+                clientA.kv()
+                        .txn(
+                                TxnRequest.newBuilder()
+                                        .addCompare(missing)
+                                        .addSuccess(put)
+                                        .addSuccess(RequestOp.newBuilder().setRequestTxn(nested))
+                                        .build());
+        assertTrue(response.getSucceeded());
+        KeyValue read =
+                response.getResponses(1)
+                        .getResponseTxn()
+                        .getResponses(0)
+                        .getResponseRange()
+                        .getKvs(0);
+        assertEquals("t", read.getKey().toStringUtf8());
+        assertEquals("inside", read.getValue().toStringUtf8());
+        clientA.kv().delete("t");
+        direct.kv().delete("t");
+    }
+
+    @Test
+    void watchLockAndLeaseKeysAreNamespaced() {
+        long base = member.revision();
+        long lease = clientA.leases().grant(60).getID();
+        try (TestWatchStream watch = new TestWatchStream(clientA, base)) {
+            watch.create(TestWatchStream.prefix("w/").setPrevKv(true));
+            watch.expect("0 created @0");
+            clientB.kv().put("w/x", "1");
+            clientA.kv().put("w/x", "2");
+            clientA.kv().delete("w/x");
+            watch.expect("0 @2: w/x=2 (2)", "0 @3: del w/x was 2 (3)");
+        }
+        ByteString lock = clientA.locks().lock(Keys.of("l"), lease).getKey();
+        assertTrue(lock.startsWith(Keys.of("l/")), lock.toStringUtf8());
+        assertEquals(1, direct.kv().prefix("a/l/").size());
+        assertEquals(List.of(lock), clientA.leases().timeToLive(lease, true).getKeysList());
+        assertEquals(List.of(), clientB.leases().timeToLive(lease, true).getKeysList());
+        clientA.locks().unlock(lock);
+        assertFalse(direct.kv().get("a/" + lock.toStringUtf8()).isPresent());
+        clientB.kv().delete("w/x");
+    }
+
+    @Test
+    @Tag("GP-17")
+    void electionsAreNamespaced() {
+        ByteString name = Keys.of("e");
+        long leaseA = clientA.leases().grant(60).getID();
+        long leaseB = clientB.leases().grant(60).getID();
+        var leaderA = clientA.elections().campaign(name, leaseA, Keys.of("one")).getLeader();
+        // The same name is another election there, or this would wait for ever.
+        var leaderB = clientB.elections().campaign(name, leaseB, Keys.of("two")).getLeader();
+        clientA.elections().proclaim(leaderA, Keys.of("three"));
+        KeyValue leaderKv = clientA.elections().leader(name).getKv();
+        assertEquals(leaderA.getKey(), leaderKv.getKey());
+        assertEquals("three", leaderKv.getValue().toStringUtf8());
+        try (var observed = clientA.elections().observe(name)) {
+            assertEquals(leaderKv, observed.next().orElseThrow().getKv());
+        }
+        clientA.elections().resign(leaderA);
+        clientB.elections().resign(leaderB);
+        assertEquals(List.of(), direct.kv().prefix("a/e/"));
+    }
+}

@@ -1,0 +1,320 @@
+package io.quorate.proxy.watch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.client.Client;
+import io.quorate.api.client.Keys;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.WatchCreateRequest.FilterType;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.proxy.GrpcProxy;
+import io.quorate.proxy.TestMember;
+import io.quorate.proxy.TestMember.ClientListener;
+import io.quorate.proxy.TestProxies;
+import io.quorate.proxy.TestWatchStream;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+
+/** Watches through the proxy, which has as few as possible at the member. */
+@Timeout(120)
+final class WatchCoalescerTest {
+    private static TestMember member;
+
+    private ClientListener first;
+    private ClientListener second;
+    private GrpcProxy proxy;
+    private Client client;
+
+    /** Past the proxy. */
+    private Client direct;
+
+    private long baseRevision;
+    private final List<AutoCloseable> resources = new ArrayList<>();
+
+    @BeforeAll
+    static void startMember() {
+        member = new TestMember();
+    }
+
+    @AfterAll
+    static void stopMember() {
+        member.close();
+    }
+
+    @BeforeEach
+    void startProxy() {
+        first = member.openListener();
+        second = member.openListener();
+        ClientListener directListener = member.openListener();
+        proxy = TestProxies.start(ClientConfig.of(first.endpoint(), second.endpoint()));
+        client = TestMember.client(proxy.address().text());
+        direct = TestMember.client(directListener.endpoint());
+        resources.addAll(List.of(first, second, directListener, proxy, client, direct));
+        baseRevision = member.revision();
+    }
+
+    @AfterEach
+    void closeAll() throws Exception {
+        for (AutoCloseable closeable : resources.reversed()) {
+            closeable.close();
+        }
+        TestMember.await("no watch is left", () -> member.watcherCount() == 0);
+    }
+
+    private TestWatchStream watch() {
+        TestWatchStream stream = new TestWatchStream(client, baseRevision);
+        resources.add(stream);
+        return stream;
+    }
+
+    @Test
+    void watchReceivesSubsequentEvents() {
+        TestWatchStream watch = watch().create(TestWatchStream.prefix("next/"));
+        watch.expect("0 created @0");
+        direct.kv().put("next/a", "1");
+        direct.kv().put("elsewhere", "2");
+        client.kv().put("next/b", "3");
+        direct.kv().delete("next/a");
+        watch.expect("0 @1: next/a=1 (1)", "0 @3: next/b=3 (3)", "0 @4: del next/a (4)");
+    }
+
+    @Test
+    @Tag("GP-04")
+    @Tag("SD-48")
+    void watchesOnSameRangeShareOneUpstreamWatch() {
+        List<TestWatchStream> streams = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            TestWatchStream watch = watch();
+            for (int j = 0; j < 4; j++) {
+                watch.create(TestWatchStream.key("one"));
+                watch.expect(j + " created @0");
+            }
+            streams.add(watch);
+        }
+        TestMember.await("one watch", () -> member.watcherCount() == 1);
+        direct.kv().put("one", "x");
+        for (TestWatchStream watch : streams) {
+            List<Long> ids = new ArrayList<>();
+            for (int j = 0; j < 4; j++) {
+                WatchResponse response = watch.next();
+                assertEquals("x", response.getEvents(0).getKv().getValue().toStringUtf8());
+                ids.add(response.getWatchId());
+            }
+            assertEquals(List.of(0L, 1L, 2L, 3L), ids.stream().sorted().toList());
+        }
+        streams.subList(1, 5).forEach(TestWatchStream::close);
+        direct.kv().put("one", "y");
+        assertEquals(List.of(2L, 2L, 2L, 2L), streams.getFirst().revisions(4));
+        assertEquals(1, member.watcherCount());
+    }
+
+    @Test
+    void historicalWatchCatchesUpBeforeCoalescing() {
+        for (int i = 1; i <= 50; i++) {
+            direct.kv().put("past", "v" + i);
+        }
+        TestWatchStream live = watch().create(TestWatchStream.key("past"));
+        live.expect("0 created @50");
+        direct.kv().put("past", "v51");
+        TestWatchStream late =
+                watch().create(TestWatchStream.key("past").setStartRevision(baseRevision + 11));
+        late.expect("0 created @51");
+        for (int i = 52; i <= 70; i++) {
+            direct.kv().put("past", "v" + i);
+        }
+        assertEquals(LongStream.rangeClosed(11, 70).boxed().toList(), late.revisions(60));
+        assertEquals(LongStream.rangeClosed(51, 70).boxed().toList(), live.revisions(20));
+        TestMember.await("one watch", () -> member.watcherCount() == 1);
+        direct.kv().put("past", "last");
+        late.expect("0 @71: past=last (71)");
+        live.expect("0 @71: past=last (71)");
+    }
+
+    @Test
+    void futureWatchSkipsEventsBeforeStartRevision() {
+        TestWatchStream early =
+                watch().create(TestWatchStream.key("future").setStartRevision(baseRevision + 3));
+        early.expect("0 created @0");
+        for (int i = 1; i <= 4; i++) {
+            direct.kv().put("future", "v" + i);
+        }
+        early.expect("0 @3: future=v3 (3)", "0 @4: future=v4 (4)");
+    }
+
+    @Test
+    void filtersAndPrevKvApplyPerWatch() {
+        TestWatchStream watch = watch();
+        watch.create(TestWatchStream.key("own").addFilters(FilterType.NOPUT).setPrevKv(true));
+        watch.expect("0 created @0");
+        watch.create(TestWatchStream.key("own").addFilters(FilterType.NODELETE));
+        watch.expect("1 created @0");
+        direct.kv().put("own", "a");
+        watch.expect("1 @1: own=a (1)");
+        direct.kv().delete("own");
+        watch.expect("0 @2: del own was a (2)");
+    }
+
+    @Test
+    void watchIdsAreAssignedAsOnMember() {
+        TestWatchStream watch = watch();
+        watch.create(TestWatchStream.key("ids").setWatchId(7));
+        watch.create(TestWatchStream.key("ids"));
+        watch.create(TestWatchStream.key("ids").setWatchId(7));
+        watch.create(TestWatchStream.key("z").setRangeEnd(TestWatchStream.key("a").getKey()));
+        watch.expect(
+                "7 created @0",
+                "0 created @0",
+                "-1 created canceled @0: mvcc: duplicate watch ID provided on the WatchStream",
+                "-1 created canceled @0: mvcc: watcher range is empty");
+        watch.cancel(7);
+        watch.expect("7 canceled @0");
+        watch.create(TestWatchStream.key("ids").setWatchId(7));
+        watch.expect("7 created @0");
+    }
+
+    @Test
+    @Tag("GP-05")
+    void requestedProgressFollowsPendingEvents() {
+        TestWatchStream watch = watch();
+        watch.create(TestWatchStream.key("progress"));
+        watch.expect("0 created @0");
+        watch.create(TestWatchStream.key("quiet"));
+        watch.expect("1 created @0");
+        for (int i = 1; i <= 20; i++) {
+            direct.kv().put("progress", "v" + i);
+            watch.requestProgress();
+            WatchResponse event = watch.next();
+            assertEquals(baseRevision + i, event.getEvents(0).getKv().getModRevision());
+            watch.expect("-1 @" + i);
+        }
+    }
+
+    @Test
+    @Tag("GP-05")
+    void periodicProgressGoesOnlyToWatchesThatEnableIt() {
+        TestWatchStream silent = watch().create(TestWatchStream.key("notify"));
+        silent.expect("0 created @0");
+        TestWatchStream notified =
+                watch().create(TestWatchStream.key("notify").setProgressNotify(true));
+        notified.expect("0 created @0", "0 @0");
+        direct.kv().put("elsewhere", "x");
+        WatchResponse progress = notified.next();
+        while (progress.getHeader().getRevision() == baseRevision) {
+            progress = notified.next();
+        }
+        assertEquals(0, progress.getEventsCount());
+        direct.kv().put("notify", "y");
+        silent.expect("0 @2: notify=y (2)");
+    }
+
+    @Test
+    void watchesResumeAfterMemberFailure() {
+        TestWatchStream watchA = watch().create(TestWatchStream.key("move"));
+        watchA.expect("0 created @0");
+        TestWatchStream watchB = watch().create(TestWatchStream.key("move"));
+        watchB.expect("0 created @0");
+        for (int i = 1; i <= 90; i++) {
+            direct.kv().put("move", "v" + i);
+            if (i == 30) {
+                first.close();
+            }
+            if (i == 60) {
+                first = member.openListener();
+                resources.add(first);
+                proxy.setEndpoints(List.of(first.endpoint(), second.endpoint()));
+                second.close();
+            }
+        }
+        List<Long> expected = LongStream.rangeClosed(1, 90).boxed().toList();
+        assertEquals(expected, watchA.revisions(90));
+        assertEquals(expected, watchB.revisions(90));
+    }
+
+    @Test
+    void compactedWatchIsCanceledWhileOthersResume() {
+        TestWatchStream quiet = watch().create(TestWatchStream.key("quiet"));
+        quiet.expect("0 created @0");
+        for (int i = 1; i <= 9; i++) {
+            direct.kv().put("busy", "v" + i);
+        }
+        quiet.requestProgress();
+        quiet.expect("-1 @9");
+        direct.kv().compact(baseRevision + 8, true);
+        TestWatchStream late =
+                watch().create(TestWatchStream.key("busy").setStartRevision(baseRevision + 2));
+        late.expect("0 created @9", "0 canceled compacted 8");
+        first.close();
+        second.close();
+        ClientListener third = member.openListener();
+        resources.add(third);
+        proxy.setEndpoints(List.of(third.endpoint()));
+        direct.kv().put("quiet", "still there");
+        quiet.expect("0 @10: quiet=still there (10)");
+    }
+
+    @Test
+    void slowClientNeitherBlocksOthersNorMissesEvents() {
+        String large = "x".repeat(100_000);
+        TestWatchStream slow = watch().create(TestWatchStream.key("slow"));
+        slow.expect("0 created @0");
+        TestWatchStream fast = watch().create(TestWatchStream.key("slow"));
+        fast.expect("0 created @0");
+        for (int i = 1; i <= 60; i++) {
+            direct.kv().put("slow", large);
+            fast.next();
+        }
+        assertEquals(LongStream.rangeClosed(1, 60).boxed().toList(), slow.revisions(60));
+        TestMember.await("one watch", () -> member.watcherCount() == 1);
+        direct.kv().put("slow", "end");
+        slow.expect("0 @61: slow=end (61)");
+        fast.expect("0 @61: slow=end (61)");
+    }
+
+    @Test
+    void largeResponsesAreFragmentedWhenRequested() {
+        TestWatchStream watch =
+                watch().create(
+                                TestWatchStream.prefix("fragment/")
+                                        .setFragment(true)
+                                        .setPrevKv(true));
+        watch.expect("0 created @0");
+        direct.kv().txn(twoLargePuts("a"));
+        assertFalse(watch.next().getFragment());
+        direct.kv().txn(twoLargePuts("b"));
+        WatchResponse fragment = watch.next();
+        assertTrue(fragment.getFragment());
+        assertEquals(1, fragment.getEventsCount());
+        fragment = watch.next();
+        assertFalse(fragment.getFragment());
+        assertEquals(1, fragment.getEventsCount());
+    }
+
+    /** A member cuts answers at 2 MiB, which these are with what was there before. */
+    private static TxnRequest twoLargePuts(String letter) {
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        for (String key : List.of("fragment/1", "fragment/2")) {
+            txn.addSuccess(
+                    RequestOp.newBuilder()
+                            .setRequestPut(
+                                    PutRequest.newBuilder()
+                                            .setKey(Keys.of(key))
+                                            .setValue(Keys.of(letter.repeat(700_000)))));
+        }
+        return txn.build();
+    }
+}

@@ -1,0 +1,56 @@
+package io.quorate.plugins;
+
+import io.quorate.api.common.JsonWriter;
+import io.quorate.engine.server.plugin.PluginRegistry.PluginInfo;
+
+import java.util.List;
+
+/** What {@code etcd plugins} prints. */
+final class PluginListFormat {
+    private static final String COLUMN_GAP = "    ";
+
+    private PluginListFormat() {}
+
+    /** An array of objects, on one line. */
+    static String json(List<PluginInfo> plugins) {
+        JsonWriter json = JsonWriter.plain().beginArray();
+        for (PluginInfo plugin : plugins) {
+            json.beginObject();
+            json.name("name").value(plugin.name());
+            json.name("kind").value(plugin.kind());
+            json.name("version").value(plugin.version());
+            json.name("description").value(plugin.description());
+            json.name("location").value(plugin.location());
+            json.endObject();
+        }
+        return json.endArray() + "\n";
+    }
+
+    /** A line for each plugin, in columns. */
+    static String columns(List<PluginInfo> plugins) {
+        List<List<String>> rows = plugins.stream().map(PluginListFormat::row).toList();
+        StringBuilder text = new StringBuilder();
+        for (List<String> row : rows) {
+            for (int column = 0; column < row.size() - 1; column++) {
+                String cell = row.get(column);
+                text.append(cell).append(" ".repeat(width(rows, column) - cell.length()));
+                text.append(COLUMN_GAP);
+            }
+            text.append(row.getLast()).append('\n');
+        }
+        return text.toString();
+    }
+
+    private static List<String> row(PluginInfo plugin) {
+        return List.of(
+                plugin.name(),
+                plugin.kind(),
+                plugin.version(),
+                plugin.description(),
+                plugin.location());
+    }
+
+    private static int width(List<List<String>> rows, int column) {
+        return rows.stream().mapToInt(row -> row.get(column).length()).max().orElse(0);
+    }
+}

@@ -1,0 +1,237 @@
+package io.quorate.plugins;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.module.FindException;
+import java.lang.module.ModuleFinder;
+import java.lang.module.ModuleReference;
+import java.lang.reflect.InvocationTargetException;
+import java.net.URI;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+
+/**
+ * Where a plugin comes from.
+ *
+ * @param location a path, a URL, or the coordinates of an artifact
+ * @param checksum SHA-256 of the file, or for an artifact those of all its jars, comma-separated;
+ *     empty for none, which rules out plain HTTP
+ * @param repositories URLs of Maven repositories that are asked before others
+ * @param home folder of this installation, which has the libraries that read them
+ */
+record PluginSource(
+        String location, String checksum, List<String> repositories, Optional<Path> home) {
+    private static final String CHECKSUM_SUFFIX = ".sha256";
+
+    /**
+     * Puts the jars into a folder.
+     *
+     * @throws IOException when they are not there, or not sound
+     */
+    void fetch(Path directory) throws IOException {
+        try {
+            fetchInto(directory);
+        } catch (IllegalArgumentException e) {
+            throw new IOException(
+                    "%s has an invalid URL or file name (%s); nothing was installed"
+                            .formatted(location, e.getMessage()),
+                    e);
+        }
+    }
+
+    private void fetchInto(Path directory) throws IOException {
+        Path file = Path.of(location.replaceFirst("^file:(//)?", ""));
+        if (Files.isDirectory(file)) {
+            copyAll(file, directory);
+        } else if (Files.exists(file)) {
+            checkFile(file);
+            unpack(file, file.getFileName().toString(), directory);
+        } else if (location.matches("https?://.*")) {
+            download(URI.create(location), directory);
+        } else if (location.matches("[^:/\\s]+:[^:/\\s]+:[^:/\\s]+")) {
+            for (Path jar : resolveArtifact(directory.resolveSibling(".repository"))) {
+                Files.copy(jar, directory.resolve(jar.getFileName()));
+            }
+            removeServerModules(directory);
+            if (!checksum.isEmpty()) checkJars(directory);
+        } else {
+            throw new IOException(
+                    location + " is no file, no URL with http, and no group:artifact:version");
+        }
+    }
+
+    private void copyAll(Path from, Path to) throws IOException {
+        if (!checksum.isEmpty()) throw new IOException("--sha256 is for a file, not for a folder");
+        try (Stream<Path> files = Files.list(from)) {
+            for (Path jar : files.filter(file -> file.toString().endsWith(".jar")).toList()) {
+                Files.copy(jar, to.resolve(jar.getFileName()));
+            }
+        }
+    }
+
+    /** A file of this machine may come without a sum; one that lies beside it counts. */
+    private void checkFile(Path file) throws IOException {
+        Path checksumLocation = file.resolveSibling(file.getFileName() + CHECKSUM_SUFFIX);
+        if (!checksum.isEmpty()) Checksums.requireMatch(file, checksum, location);
+        else if (Files.exists(checksumLocation)) {
+            Checksums.requireMatch(file, Files.readString(checksumLocation), location);
+        }
+    }
+
+    /** Over plain HTTP the POM may have been altered too, so no jar may be without a checksum. */
+    private void checkJars(Path directory) throws IOException {
+        List<String> expected = List.of(checksum.toLowerCase(Locale.ROOT).split("\\s*,\\s*"));
+        try (Stream<Path> jars = Files.list(directory)) {
+            for (Path jar : jars.sorted().toList()) {
+                String actual = Checksums.sha256(jar);
+                if (expected.contains(actual)) continue;
+                throw new IOException(
+                        "%s has the SHA-256 %s, which --sha256 does not list; nothing was installed"
+                                .formatted(jar.getFileName(), actual));
+            }
+        }
+    }
+
+    private static void unpack(Path file, String name, Path directory) throws IOException {
+        if (name.endsWith(".jar")) {
+            Files.copy(file, directory.resolve(name));
+            return;
+        }
+        if (!name.endsWith(".zip")) {
+            throw new IOException(name + " is neither a jar nor a zip of jars");
+        }
+        try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(file))) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                String jar = entry.getName().replaceAll(".*[/\\\\]", "");
+                if (jar.endsWith(".jar")) Files.copy(zip, directory.resolve(jar));
+            }
+        }
+    }
+
+    private void download(URI url, Path directory) throws IOException {
+        if (checksum.isEmpty() && !url.getScheme().equals("https")) {
+            throw new IOException(
+                    location
+                            + " is plain HTTP, where a checksum file proves nothing; give --sha256,"
+                            + " or use https");
+        }
+        String name = url.getPath().replaceAll(".*/", "");
+        // NORMAL does not follow a redirect from HTTPS to HTTP.
+        var redirects =
+                checksum.isEmpty() ? HttpClient.Redirect.NORMAL : HttpClient.Redirect.ALWAYS;
+        try (HttpClient client =
+                HttpClient.newBuilder()
+                        .followRedirects(redirects)
+                        .connectTimeout(Duration.ofSeconds(30))
+                        .build()) {
+            String expected = checksum.isEmpty() ? downloadChecksum(client, url) : checksum;
+            // Beside the folder, so that a zip does not end up among its jars.
+            Path file = directory.resolveSibling(".download");
+            try (InputStream in = get(client, url)) {
+                Files.copy(in, file);
+            }
+            Checksums.requireMatch(file, expected, location);
+            unpack(file, name, directory);
+        }
+    }
+
+    private String downloadChecksum(HttpClient client, URI url) throws IOException {
+        URI checksumLocation =
+                URI.create(url.toString().replaceFirst("(?=[?#]|$)", CHECKSUM_SUFFIX));
+        try (InputStream in = get(client, checksumLocation)) {
+            return new String(in.readNBytes(1000), java.nio.charset.StandardCharsets.US_ASCII);
+        } catch (IOException e) {
+            throw new IOException(
+                    location + " has no checksum beside it (" + e.getMessage() + "); give --sha256",
+                    e);
+        }
+    }
+
+    private static InputStream get(HttpClient client, URI url) throws IOException {
+        try {
+            HttpResponse<InputStream> response =
+                    client.send(HttpRequest.newBuilder(url).build(), BodyHandlers.ofInputStream());
+            if (response.statusCode() == 200) return response.body();
+            response.body().close();
+            if (response.headers().firstValue("Location").orElse("").startsWith("http:")) {
+                throw new IOException(url + " redirects to plain HTTP; give --sha256");
+            }
+            throw new IOException(url + " is answered with status " + response.statusCode());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", e);
+        }
+    }
+
+    /**
+     * An automatic module reads all modules there are, and so no second one of any name. Where a
+     * plugin has one, the server's own libraries serve it too, such as an API for logging.
+     */
+    private static void removeServerModules(Path directory) throws IOException {
+        Set<ModuleReference> modules;
+        try {
+            modules = ModuleFinder.of(directory).findAll();
+        } catch (FindException e) {
+            // The trial that follows says what is wrong with which jar.
+            return;
+        }
+        if (modules.stream().noneMatch(module -> module.descriptor().isAutomatic())) return;
+        for (ModuleReference module : modules) {
+            if (ModuleLayer.boot().findModule(module.descriptor().name()).isEmpty()) continue;
+            Files.delete(Path.of(module.location().orElseThrow()));
+        }
+    }
+
+    /**
+     * By Maven's own resolver, which is on no module path: see {@code
+     * distribution/programs/maven-resolver}.
+     */
+    @SuppressWarnings("unchecked")
+    private List<Path> resolveArtifact(Path quarantine) throws IOException {
+        Path libraries = home.orElse(Path.of("")).resolve("maven");
+        if (!Files.isDirectory(libraries)) {
+            throw new IOException("artifacts need the libraries of " + libraries);
+        }
+        try (Stream<Path> jars = Files.list(libraries);
+                URLClassLoader loader =
+                        new URLClassLoader(
+                                jars.map(PluginSource::url).toArray(URL[]::new),
+                                ClassLoader.getPlatformClassLoader())) {
+            Thread.currentThread().setContextClassLoader(loader);
+            return (List<Path>)
+                    loader.loadClass("io.quorate.resolver.MavenArtifacts")
+                            .getMethod("resolve", String.class, List.class, Path.class)
+                            .invoke(
+                                    null,
+                                    location,
+                                    repositories,
+                                    checksum.isEmpty() ? null : quarantine);
+        } catch (InvocationTargetException e) {
+            throw new IOException(String.valueOf(e.getCause().getMessage()), e);
+        } catch (ReflectiveOperationException e) {
+            throw new IOException("the libraries in " + libraries + " do not fit: " + e, e);
+        }
+    }
+
+    private static URL url(Path jar) {
+        try {
+            return jar.toUri().toURL();
+        } catch (IOException e) {
+            throw new AssertionError("every file has a URL", e);
+        }
+    }
+}

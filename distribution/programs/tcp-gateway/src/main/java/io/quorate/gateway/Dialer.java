@@ -1,0 +1,52 @@
+package io.quorate.gateway;
+
+import io.quorate.api.common.HostLookup;
+
+import jdk.net.ExtendedSocketOptions;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.StandardSocketOptions;
+import java.net.UnknownHostException;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+
+/** Connects to remotes. */
+final class Dialer {
+    /** A host that is cut off would otherwise hold a client for two minutes. */
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+
+    private static final int KEEPALIVE_SECONDS = 15;
+
+    private Dialer() {}
+
+    /**
+     * A connection to the first address of the remote that takes one.
+     *
+     * @throws IOException when none does
+     */
+    static SocketChannel dial(MemberEndpoint endpoint) throws IOException {
+        IOException failure = new UnknownHostException(endpoint.host());
+        for (InetAddress address : HostLookup.addresses(endpoint.host())) {
+            SocketChannel channel = SocketChannel.open();
+            try {
+                channel.socket()
+                        .connect(endpoint.socketAddress(address), (int) CONNECT_TIMEOUT.toMillis());
+                return channel;
+            } catch (IOException e) {
+                failure = e;
+                channel.close();
+            }
+        }
+        throw failure;
+    }
+
+    /** Sends at once, and notices in a minute when nobody is at the other end any more. */
+    static void configure(SocketChannel channel) throws IOException {
+        channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
+        channel.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
+        channel.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, KEEPALIVE_SECONDS);
+        channel.setOption(ExtendedSocketOptions.TCP_KEEPINTERVAL, KEEPALIVE_SECONDS);
+        channel.setOption(ExtendedSocketOptions.TCP_KEEPCOUNT, 3);
+    }
+}

@@ -1,0 +1,71 @@
+package io.quorate.gateway;
+
+import io.quorate.api.tls.ClientSslContexts;
+import io.quorate.api.tls.ServerNames;
+import io.quorate.cli.terminal.ExitException;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.Optional;
+
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+
+/**
+ * Finds out, once and before anything is forwarded, whether servers that DNS names are there, and
+ * whether they are whom they should be.
+ */
+interface EndpointValidator {
+    /**
+     * @throws IOException with the reason, when the server must not be used
+     */
+    void validate(MemberEndpoint endpoint) throws IOException;
+
+    /**
+     * @param trustedCaFile file of the certificates that vouch for the servers; when it is empty
+     *     they need only be there
+     * @param domain whose records name the servers; their certificates are for it or for their host
+     */
+    static EndpointValidator of(String trustedCaFile, String domain) {
+        if (trustedCaFile.isEmpty()) return endpoint -> Dialer.dial(endpoint).close();
+        try {
+            SSLContext context =
+                    ClientSslContexts.create(
+                            Optional.of(Path.of(trustedCaFile)),
+                            Optional.empty(),
+                            Optional.empty(),
+                            false);
+            return endpoint -> handshake(endpoint, context, domain);
+        } catch (IOException | GeneralSecurityException e) {
+            throw new ExitException(
+                    ExitException.ERROR,
+                    "cannot use --trusted-ca-file " + trustedCaFile + ": " + e);
+        }
+    }
+
+    private static void handshake(MemberEndpoint endpoint, SSLContext context, String domain)
+            throws IOException {
+        try (SocketChannel channel = Dialer.dial(endpoint);
+                Socket plain = channel.socket();
+                SSLSocket tlsSocket =
+                        (SSLSocket)
+                                context.getSocketFactory()
+                                        .createSocket(
+                                                plain, endpoint.host(), endpoint.port(), true)) {
+            SSLParameters parameters = tlsSocket.getSSLParameters();
+            parameters.setEndpointIdentificationAlgorithm("HTTPS");
+            parameters.setServerNames(ServerNames.of(domain));
+            tlsSocket.setSSLParameters(parameters);
+            tlsSocket.startHandshake();
+        } catch (SSLException e) {
+            // The server is right, but wants a certificate too, which clients will show by
+            // themselves.
+            if (!String.valueOf(e.getMessage()).contains("alert: bad_certificate")) throw e;
+        }
+    }
+}

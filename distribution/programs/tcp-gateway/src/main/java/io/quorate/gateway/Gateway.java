@@ -1,0 +1,183 @@
+package io.quorate.gateway;
+
+import io.quorate.api.common.GoFormat;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * Forwards connections to the members of a cluster, each to one that works. One thread accepts, a
+ * virtual one for each connection finds its member, and a few carry the bytes of all.
+ */
+final class Gateway implements AutoCloseable {
+    private static final int MAX_RELAY_THREADS = 4;
+
+    private final ServerSocketChannel listener;
+    private final EndpointSelector selector;
+    private final Duration retryDelay;
+    private final GatewayLog log;
+    private final RelayThread[] relays;
+    private final Thread acceptThread;
+    private final Thread probeThread;
+
+    private Gateway(
+            ServerSocketChannel listener,
+            EndpointSelector selector,
+            Duration retryDelay,
+            GatewayLog log)
+            throws IOException {
+        this.listener = listener;
+        this.selector = selector;
+        this.retryDelay = retryDelay;
+        this.log = log;
+        relays =
+                new RelayThread
+                        [Math.min(MAX_RELAY_THREADS, Runtime.getRuntime().availableProcessors())];
+        for (int i = 0; i < relays.length; i++) relays[i] = new RelayThread("relay-" + i);
+        acceptThread = Thread.ofPlatform().name("accept").start(this::accept);
+        probeThread = Thread.ofVirtual().name("probe").start(this::probe);
+    }
+
+    /**
+     * Binds, and forwards from then on.
+     *
+     * @param endpoints at least one
+     * @param retryDelay between two tries of a remote that has failed
+     * @throws IOException when the address cannot be bound
+     */
+    static Gateway start(
+            InetSocketAddress listen,
+            List<MemberEndpoint> endpoints,
+            Duration retryDelay,
+            GatewayLog log)
+            throws IOException {
+        ServerSocketChannel listener = ServerSocketChannel.open();
+        try {
+            listener.bind(listen);
+            EndpointSelector selector =
+                    new EndpointSelector(endpoints, () -> ThreadLocalRandom.current().nextLong());
+            Gateway gateway = new Gateway(listener, selector, retryDelay, log);
+            log.log(
+                    "info",
+                    "ready to proxy client requests",
+                    line ->
+                            line.with(
+                                    "endpoints",
+                                    endpoints.stream().map(MemberEndpoint::toString).toList()));
+            return gateway;
+        } catch (IOException | RuntimeException e) {
+            listener.close();
+            throw e;
+        }
+    }
+
+    /** Where it listens, with the port that the system chose. */
+    InetSocketAddress address() throws IOException {
+        return (InetSocketAddress) listener.getLocalAddress();
+    }
+
+    /** Waits until it is closed. */
+    void join() throws InterruptedException {
+        acceptThread.join();
+    }
+
+    private void accept() {
+        for (int count = 0; true; count++) {
+            try {
+                SocketChannel client = listener.accept();
+                RelayThread relay = relays[count % relays.length];
+                Thread.startVirtualThread(() -> forward(client, relay));
+            } catch (ClosedChannelException e) {
+                return;
+            } catch (IOException e) {
+                // Most likely too many files are open: clients that wait are served when some
+                // close.
+                log.log("warn", "cannot accept", line -> line.with("error", message(e)));
+                sleep(Duration.ofMillis(100));
+            }
+        }
+    }
+
+    private void forward(SocketChannel client, RelayThread relay) {
+        try {
+            Dialer.configure(client);
+            for (MemberEndpoint endpoint : selector.candidates()) {
+                try {
+                    SocketChannel server = Dialer.dial(endpoint);
+                    Dialer.configure(server);
+                    reactivate(endpoint);
+                    relay.add(client, server);
+                    return;
+                } catch (IOException e) {
+                    deactivate(endpoint, e);
+                }
+            }
+            client.close();
+        } catch (IOException e) {
+            // The client has gone meanwhile.
+        }
+    }
+
+    private void deactivate(MemberEndpoint endpoint, IOException failure) {
+        if (!selector.deactivate(endpoint)) return;
+        log.log(
+                "warn",
+                "deactivated endpoint",
+                line ->
+                        line.with("address", endpoint.toString())
+                                .with("interval", GoFormat.formatDuration(retryDelay))
+                                .with("error", message(failure)));
+    }
+
+    private void reactivate(MemberEndpoint endpoint) {
+        if (!selector.reactivate(endpoint)) return;
+        log.log("info", "activated", line -> line.with("address", endpoint.toString()));
+    }
+
+    private void probe() {
+        while (sleep(retryDelay)) {
+            for (MemberEndpoint endpoint : selector.inactiveEndpoints()) {
+                try {
+                    Dialer.dial(endpoint).close();
+                    reactivate(endpoint);
+                } catch (IOException e) {
+                    log.log(
+                            "warn",
+                            "failed to activate endpoint (stay inactive for another interval)",
+                            line ->
+                                    line.with("address", endpoint.toString())
+                                            .with("interval", GoFormat.formatDuration(retryDelay))
+                                            .with("error", message(e)));
+                }
+            }
+        }
+    }
+
+    /** False when the gateway is closed meanwhile. */
+    private static boolean sleep(Duration duration) {
+        try {
+            Thread.sleep(duration);
+            return true;
+        } catch (InterruptedException e) {
+            return false;
+        }
+    }
+
+    private static String message(IOException e) {
+        return e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
+    }
+
+    /** Ends all connections. */
+    @Override
+    public void close() throws IOException {
+        listener.close();
+        probeThread.interrupt();
+        for (RelayThread relay : relays) relay.close();
+    }
+}

@@ -1,0 +1,37 @@
+package io.quorate.gateway;
+
+import io.quorate.api.tls.NetworkDefaults;
+import io.quorate.cli.Command;
+import io.quorate.cli.Program;
+import io.quorate.cli.terminal.Terminal;
+
+import java.util.List;
+import java.util.Map;
+
+/** {@code bin/etcd gateway}. */
+public final class Main {
+    private Main() {}
+
+    /** Runs until the process is ended, or ends it with an exit code. */
+    public static void main(String[] arguments) {
+        NetworkDefaults.apply();
+        int code =
+                program(Terminal.ofProcess(), System.getenv()).run(Program.rawArguments(arguments));
+        Runtime.getRuntime().halt(code);
+    }
+
+    static Program program(Terminal terminal, Map<String, String> environment) {
+        Command gateway =
+                Command.parent(
+                        "gateway <subcommand>",
+                        "gateway related command",
+                        "",
+                        StartCommand.command());
+        return new Program(
+                Command.parent("etcd", "etcd server", "", gateway),
+                List.of(),
+                "",
+                terminal,
+                environment);
+    }
+}

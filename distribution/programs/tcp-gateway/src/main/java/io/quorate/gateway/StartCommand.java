@@ -1,0 +1,217 @@
+package io.quorate.gateway;
+
+import io.quorate.api.common.HostLookup;
+import io.quorate.api.dns.DnsException;
+import io.quorate.api.dns.DnsResolver;
+import io.quorate.api.dns.SrvRecord;
+import io.quorate.cli.Command;
+import io.quorate.cli.Invocation;
+import io.quorate.cli.flag.Flag;
+import io.quorate.cli.flag.FlagType;
+import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.system.SystemdNotify;
+import io.quorate.cli.terminal.ExitException;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** {@code gateway start} (GT-01 to GT-07): from flags to a gateway that runs. */
+final class StartCommand {
+    /** Where etcd's is never to retry, it does so after this time. */
+    private static final Duration DEFAULT_RETRY_DELAY = Duration.ofMinutes(5);
+
+    private final Invocation invocation;
+    private final FlagValues flags;
+    private final GatewayLog log;
+
+    private StartCommand(Invocation invocation) {
+        this.invocation = invocation;
+        this.flags = invocation.flags();
+        this.log = new GatewayLog(invocation.terminal());
+    }
+
+    static Command command() {
+        return Command.leaf(
+                "start",
+                "start the gateway",
+                invocation -> new StartCommand(invocation).run(),
+                Flag.of("listen-addr", FlagType.STRING, "127.0.0.1:23790", "listen address"),
+                Flag.string("discovery-srv", "DNS domain used to bootstrap initial cluster"),
+                Flag.string("discovery-srv-name", "service name to query when using DNS discovery"),
+                Flag.bool("insecure-discovery", "accept insecure SRV records"),
+                Flag.string(
+                        "trusted-ca-file",
+                        "path to the client server TLS CA file for verifying the discovered"
+                                + " endpoints when discovery-srv is provided."),
+                Flag.of(
+                        "endpoints",
+                        FlagType.STRINGS,
+                        "127.0.0.1:2379",
+                        "comma separated etcd cluster endpoints"),
+                Flag.of(
+                        "retry-delay",
+                        FlagType.DURATION,
+                        "1m0s",
+                        "duration of delay before retrying failed endpoints"));
+    }
+
+    private void run() {
+        List<String> args = new ArrayList<>(List.of("etcd"));
+        args.addAll(invocation.commandLine());
+        log.log("info", "Running: ", line -> line.with("args", args));
+        List<MemberEndpoint> endpoints = endpoints();
+        InetSocketAddress listen = listenAddress(endpoints);
+        Duration delay = flags.getDuration("retry-delay");
+        if (delay.isNegative()) throw failure("--retry-delay must not be negative");
+        try (Gateway gateway =
+                Gateway.start(
+                        listen, endpoints, delay.isZero() ? DEFAULT_RETRY_DELAY : delay, log)) {
+            notifySystemd();
+            gateway.join();
+        } catch (IOException e) {
+            throw failure(
+                    "listen tcp %s: %s".formatted(flags.getString("listen-addr"), e.getMessage()));
+        } catch (InterruptedException e) {
+            throw ExitException.silently(ExitException.INTERRUPTED);
+        }
+    }
+
+    private List<MemberEndpoint> endpoints() {
+        String domain = flags.getString("discovery-srv");
+        if (!domain.isEmpty()) {
+            List<MemberEndpoint> discovered = discover(domain);
+            if (!discovered.isEmpty()) return discovered;
+            if (!flags.isSet("endpoints")) {
+                throw failure(
+                        "no endpoints found: no SRV record of %s is secure; accept the others with --insecure-discovery, or name endpoints with --endpoints"
+                                .formatted(domain));
+            }
+        }
+        List<MemberEndpoint> endpoints = new ArrayList<>();
+        for (String endpoint : flags.getList("endpoints")) {
+            try {
+                endpoints.add(MemberEndpoint.parse(endpoint));
+            } catch (IllegalArgumentException e) {
+                throw failure(e.getMessage() + "; it must be host:port");
+            }
+        }
+        if (endpoints.isEmpty()) throw failure("no endpoints found");
+        return endpoints;
+    }
+
+    /** The endpoints that DNS names for a domain (GT-07). */
+    private List<MemberEndpoint> discover(String domain) {
+        List<SrvRecord> services;
+        try {
+            services =
+                    DnsResolver.SYSTEM.lookupServices(
+                            "etcd-client", flags.getString("discovery-srv-name"), domain);
+        } catch (DnsException e) {
+            throw failure(e.getMessage());
+        }
+        log.log(
+                "info",
+                "discovered cluster from SRV",
+                line -> line.with("srv-server", domain).with("endpoints", urls(services)));
+        if (flags.getBoolean("insecure-discovery")) {
+            return services.stream().map(this::toEndpoint).toList();
+        }
+        EndpointValidator validator =
+                EndpointValidator.of(flags.getString("trusted-ca-file"), domain);
+        List<MemberEndpoint> secure = new ArrayList<>();
+        for (SrvRecord service : services) {
+            try {
+                if (!service.secure()) throw new IOException("is insecure");
+                validator.validate(toEndpoint(service));
+                secure.add(toEndpoint(service));
+            } catch (IOException e) {
+                log.log(
+                        "warn",
+                        "failed to validate discovered endpoints",
+                        line ->
+                                line.with("srv-server", domain)
+                                        .with("endpoints", urls(List.of(service)))
+                                        .with("error", String.valueOf(e.getMessage())));
+            }
+        }
+        return secure;
+    }
+
+    private MemberEndpoint toEndpoint(SrvRecord service) {
+        return new MemberEndpoint(
+                service.priority(), service.weight(), service.hostName(), service.port());
+    }
+
+    private static List<String> urls(List<SrvRecord> services) {
+        return services.stream()
+                .map(service -> service.scheme() + "://" + service.host() + ":" + service.port())
+                .toList();
+    }
+
+    /** The address to listen on, which must be none of those that are forwarded to (GT-03). */
+    private InetSocketAddress listenAddress(List<MemberEndpoint> endpoints) {
+        String address = flags.getString("listen-addr");
+        MemberEndpoint listen;
+        try {
+            listen = MemberEndpoint.parse(address);
+        } catch (IllegalArgumentException e) {
+            throw failure("failed to validate listen address: " + address);
+        }
+        Set<InetAddress> listenAddresses = new HashSet<>();
+        if (!listen.host().isEmpty()) {
+            listenAddresses.addAll(resolve("failed to resolve listen host: ", listen.host()));
+        }
+        for (MemberEndpoint endpoint : endpoints) {
+            for (InetAddress resolved :
+                    resolve("failed to resolve endpoint host: ", endpoint.host())) {
+                boolean loop =
+                        endpoint.port() == listen.port() && listenAddresses.contains(resolved);
+                if (!loop) continue;
+                throw failure(
+                        "SRV or endpoint (%s->%s:%d) should not resolve to the gateway listen addr (%s)"
+                                .formatted(
+                                        endpoint,
+                                        resolved.getHostAddress(),
+                                        endpoint.port(),
+                                        address));
+            }
+        }
+        return listen.host().isEmpty()
+                ? new InetSocketAddress(listen.port())
+                : listen.socketAddress(listenAddresses.iterator().next());
+    }
+
+    private static List<InetAddress> resolve(String errorPrefix, String host) {
+        try {
+            return HostLookup.addresses(host);
+        } catch (UnknownHostException e) {
+            throw failure(errorPrefix + host);
+        }
+    }
+
+    /** Tells systemd that connections are taken (PK-11). */
+    private void notifySystemd() {
+        log.log("info", "notifying init daemon", line -> line);
+        String socket = invocation.environment().getOrDefault("NOTIFY_SOCKET", "");
+        try {
+            if (!socket.isEmpty()) SystemdNotify.ready(socket);
+            log.log("info", "successfully notified init daemon", line -> line);
+        } catch (IOException e) {
+            log.log(
+                    "error",
+                    "failed to notify systemd for readiness",
+                    line -> line.with("error", e.getMessage()));
+        }
+    }
+
+    private static ExitException failure(String message) {
+        return new ExitException(ExitException.ERROR, message);
+    }
+}

@@ -1,0 +1,74 @@
+package io.quorate.gateway;
+
+import io.quorate.cli.terminal.Terminal;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+
+/**
+ * A gateway in this process that forwards a little, for the JVM to record the start-up cache from.
+ * {@code QUORATE_AOT=record bin/etcd gateway} runs it.
+ */
+public final class Warmup {
+    private static final int ROUNDS = 2_000;
+    private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+
+    private Warmup() {}
+
+    /** Forwards some bytes there and back. */
+    public static void main(String[] arguments) throws Exception {
+        int port;
+        try (ServerSocket free = new ServerSocket(0, 1, LOOPBACK)) {
+            port = free.getLocalPort();
+        }
+        try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK)) {
+            List<String> args =
+                    List.of(
+                            "gateway",
+                            "start",
+                            "--listen-addr=127.0.0.1:" + port,
+                            "--endpoints=127.0.0.1:" + server.getLocalPort());
+            Terminal silentTerminal =
+                    new Terminal(
+                            InputStream.nullInputStream(),
+                            OutputStream.nullOutputStream(),
+                            OutputStream.nullOutputStream());
+            Thread gateway =
+                    Thread.ofPlatform()
+                            .start(() -> Main.program(silentTerminal, System.getenv()).run(args));
+            Thread.ofPlatform().daemon().start(() -> echo(server));
+            try (Socket client = connect(port, gateway)) {
+                for (int round = 0; round < ROUNDS; round++) {
+                    client.getOutputStream().write(round);
+                    client.getInputStream().read();
+                }
+            }
+            gateway.interrupt();
+            gateway.join();
+        }
+    }
+
+    private static Socket connect(int port, Thread gateway) throws IOException {
+        while (true) {
+            try {
+                return new Socket(LOOPBACK, port);
+            } catch (ConnectException e) {
+                if (!gateway.isAlive()) throw e;
+            }
+        }
+    }
+
+    private static void echo(ServerSocket server) {
+        try (Socket accepted = server.accept()) {
+            accepted.getInputStream().transferTo(accepted.getOutputStream());
+        } catch (IOException e) {
+            // The client is done.
+        }
+    }
+}

@@ -1,0 +1,177 @@
+package io.quorate.gateway;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.terminal.Terminal;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+
+@Timeout(60)
+class GatewayTest {
+    private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+
+    private final List<AutoCloseable> resources = new ArrayList<>();
+    private final BlockingQueue<String> log = new LinkedBlockingQueue<>();
+
+    @AfterEach
+    void close() throws Exception {
+        for (AutoCloseable closeable : resources.reversed()) closeable.close();
+    }
+
+    /** More than all buffers on the way hold, both ways at once, and each reader begins late. */
+    @Test
+    @Tag("GT-09")
+    void relaysLargeStreamsInBothDirectionsConcurrently() throws Exception {
+        ServerSocket server = server(0);
+        Socket client = connect(gateway(Duration.ofMinutes(1), server.getLocalPort()));
+        Socket accepted = accept(server);
+        byte[] upstreamBytes = new byte[20 << 20];
+        byte[] downstreamBytes = new byte[20 << 20];
+        new Random(1).nextBytes(upstreamBytes);
+        new Random(2).nextBytes(downstreamBytes);
+        CompletableFuture<Void> clientSend = send(client, upstreamBytes);
+        CompletableFuture<Void> serverSend = send(accepted, downstreamBytes);
+        assertArrayEquals(upstreamBytes, accepted.getInputStream().readAllBytes());
+        assertArrayEquals(downstreamBytes, client.getInputStream().readAllBytes());
+        clientSend.get();
+        serverSend.get();
+    }
+
+    private static CompletableFuture<Void> send(Socket socket, byte[] bytes) {
+        return CompletableFuture.runAsync(
+                () -> {
+                    try {
+                        socket.getOutputStream().write(bytes);
+                        socket.shutdownOutput();
+                    } catch (IOException e) {
+                        throw new AssertionError(e);
+                    }
+                },
+                task -> Thread.ofVirtual().start(task));
+    }
+
+    @Test
+    void halfClosedClientStillReceivesResponse() throws Exception {
+        ServerSocket server = server(0);
+        Socket client = connect(gateway(Duration.ofMinutes(1), server.getLocalPort()));
+        client.getOutputStream().write("question".getBytes(StandardCharsets.US_ASCII));
+        client.shutdownOutput();
+        Socket accepted = accept(server);
+        byte[] request = accepted.getInputStream().readAllBytes();
+        accepted.getOutputStream().write(request);
+        accepted.close();
+        assertArrayEquals(request, client.getInputStream().readAllBytes());
+    }
+
+    @Test
+    @Tag("GT-04")
+    @Tag("GT-05")
+    @Tag("GT-06")
+    @Tag("SD-46")
+    void failedEndpointIsDeactivatedAndReactivated() throws Exception {
+        ServerSocket healthy = server(0);
+        ServerSocket dead = server(0);
+        int port = dead.getLocalPort();
+        dead.close();
+        Gateway gateway = gateway(Duration.ofMillis(1), port, healthy.getLocalPort());
+        assertEquals(
+                "\"msg\":\"ready to proxy client requests\",\"endpoints\":"
+                        + "[\"127.0.0.1:%d\",\"127.0.0.1:%d\"]}"
+                                .formatted(port, healthy.getLocalPort()),
+                awaitLogLine("ready to proxy"));
+        connect(gateway);
+        accept(healthy);
+        assertTrue(awaitLogLine("deactivated").contains("127.0.0.1:" + port), "the dead one");
+        ServerSocket restarted = server(port);
+        assertTrue(awaitLogLine("\"activated\"").contains("127.0.0.1:" + port), "it lives again");
+        restarted.close();
+        healthy.close();
+        assertEquals(-1, connect(gateway).getInputStream().read());
+    }
+
+    @Test
+    void clientConnectionClosesWhenServerResets() throws Exception {
+        ServerSocket server = server(0);
+        Socket client = connect(gateway(Duration.ofMinutes(1), server.getLocalPort()));
+        Socket accepted = accept(server);
+        accepted.setSoLinger(true, 0);
+        accepted.close();
+        assertEquals(-1, client.getInputStream().read());
+    }
+
+    private ServerSocket server(int port) throws IOException {
+        ServerSocket server = new ServerSocket();
+        server.setReuseAddress(true);
+        server.bind(new InetSocketAddress(LOOPBACK, port));
+        resources.add(server);
+        return server;
+    }
+
+    private Socket accept(ServerSocket server) throws IOException {
+        Socket accepted = server.accept();
+        resources.add(accepted);
+        return accepted;
+    }
+
+    private Socket connect(Gateway gateway) throws IOException {
+        Socket socket = new Socket(LOOPBACK, gateway.address().getPort());
+        resources.add(socket);
+        return socket;
+    }
+
+    private Gateway gateway(Duration retryDelay, int... ports) throws IOException {
+        List<MemberEndpoint> endpoints =
+                Arrays.stream(ports)
+                        .mapToObj(port -> new MemberEndpoint(0, 0, "127.0.0.1", port))
+                        .toList();
+        GatewayLog gatewayLog =
+                new GatewayLog(
+                        new Terminal(
+                                InputStream.nullInputStream(),
+                                OutputStream.nullOutputStream(),
+                                new LogCapture()));
+        Gateway gateway =
+                Gateway.start(
+                        new InetSocketAddress(LOOPBACK, 0), endpoints, retryDelay, gatewayLog);
+        resources.add(gateway);
+        return gateway;
+    }
+
+    /** The next line with these words, from its message on. */
+    private String awaitLogLine(String expected) throws InterruptedException {
+        while (true) {
+            String line = log.take();
+            if (line.contains(expected)) return line.substring(line.indexOf("\"msg\"")).strip();
+        }
+    }
+
+    private final class LogCapture extends ByteArrayOutputStream {
+        @Override
+        public void write(byte[] line) {
+            log.add(new String(line, StandardCharsets.UTF_8));
+        }
+    }
+}

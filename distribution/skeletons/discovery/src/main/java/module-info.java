@@ -1,7 +1,0 @@
-/** A discovery plugin. */
-module com.example.discovery {
-    requires io.quorate.spi.discovery;
-
-    provides io.quorate.spi.discovery.DiscoveryProvider with
-            com.example.discovery.FolderDiscovery;
-}

@@ -1,7 +1,0 @@
-/** A transport plugin. */
-module com.example.transport {
-    requires io.quorate.transport.link;
-
-    provides io.quorate.spi.transport.TransportProvider with
-            com.example.transport.MarkedTransport;
-}

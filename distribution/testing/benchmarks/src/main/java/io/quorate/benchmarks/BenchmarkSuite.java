@@ -1,0 +1,242 @@
+package io.quorate.benchmarks;
+
+import io.quorate.benchmarks.config.BenchmarkOptions;
+import io.quorate.benchmarks.report.ProgressDisplay;
+import io.quorate.benchmarks.report.Report;
+import io.quorate.benchmarks.scenario.BenchmarkRunner;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Everything that {@code docs/reference/performance.md} shows, ours beside etcd: results, and the
+ * page's tables. When there is less time than everything wants, windows and numbers of keys shrink
+ * by the same factor; what comes late has fewer rounds, or is left out and named.
+ */
+final class BenchmarkSuite {
+    /**
+     * Of all parts, in order. Warm-ups are as long as a JVM needs to compile what is asked of it;
+     * three of them on two cores need longer.
+     */
+    private static final List<Step> STEPS =
+            List.of(
+                    step("load-1-client", loadCommand(1, 1, 6)),
+                    step("load-100-clients", loadCommand(100, 10, 10)),
+                    step("load-1000-clients", loadCommand(1000, 50, 10)),
+                    step(
+                            "json-100-clients",
+                            "json --clients 100 --connections 10"
+                                    + " --warm-up 8 --duration 4 --rounds 1"),
+                    step("cluster-1-client", clusterCommand(1, 1, 8)),
+                    step("cluster-100-clients", clusterCommand(100, 12, 20)),
+                    step("cluster-1000-clients", clusterCommand(1000, 51, 25)),
+                    step(
+                            "mix-100-clients",
+                            "load --workloads prefix,txn,kubernetes --clients 100"
+                                    + " --connections 10 --warm-up 8 --duration 4 --rounds 2"),
+                    step(
+                            "watch",
+                            "watch --watchers 1,1000,10000 --connections 10"
+                                    + " --warm-up 8 --duration 4 --rounds 2"),
+                    step(
+                            "proxy",
+                            "proxy --watchers 10000 --connections 10"
+                                    + " --warm-up 8 --duration 4 --rounds 1"),
+                    step(
+                            "keepalive",
+                            "keepalive --clients 100 --connections 10"
+                                    + " --warm-up 8 --duration 4 --rounds 2"),
+                    step(
+                            "neighbour",
+                            "neighbour --clients 100 --connections 10"
+                                    + " --warm-up 8 --duration 2 --rounds 1"),
+                    step("steady-1", "steady --members 1 --rate 5000 --warm-up 10 --duration 15"),
+                    step("steady-3", "steady --warm-up 10 --duration 15"),
+                    step(
+                            "young-cluster",
+                            "load --members 3 --workloads put --clients 1,100 --connections 12"
+                                    + " --warm-up 10 --duration 5 --rounds 1"),
+                    step("restart", "restart --warm-up 10 --duration 60"),
+                    step("idle", "idle --warm-up 10 --duration 30"),
+                    step("start", "start --rounds 5 --idle 3"),
+                    step("memory", "memory --keys 1000000 --rounds 1 --idle 5"),
+                    step("failover", "failover --kills 5 --warm-up 5 --rounds 1"),
+                    step("catch-up", "catch-up --keys 1000000 --rounds 1"),
+                    step(
+                            "compaction",
+                            "compaction --keys 1000000 --warm-up 8 --duration 5 --rounds 1"),
+                    step(
+                            "defragmentation",
+                            "defragmentation --keys 400000 --warm-up 8 --duration 5 --rounds 1"),
+                    step("disk-stall", "disk-stall --warm-up 5 --duration 6 --rounds 1"),
+                    step("snapshot", "snapshot --keys 300000 --warm-up 4 --duration 6 --rounds 2"),
+                    step(
+                            "open-loop",
+                            "load --workloads put,range --clients 500 --connections 10"
+                                    + " --rate 5000 --warm-up 8 --duration 5 --rounds 1"));
+
+    /** What {@link #STEPS} take, with some room. */
+    static final Duration DEFAULT_TIME_BUDGET = Duration.ofMinutes(58);
+
+    private static final List<String> SCALED_OPTIONS = List.of("--warm-up", "--duration", "--idle");
+    private static final int MIN_KEYS = 10_000;
+
+    /** A command line, and the name of its results. */
+    record Step(String name, List<String> args) {}
+
+    /**
+     * @param results the folder of JSON files
+     * @param page with places for tables
+     */
+    record Config(
+            Path ours,
+            Path etcd,
+            Path results,
+            Path page,
+            Duration timeBudget,
+            Optional<Path> dataDirectory) {
+        /** Reads the options; {@code home} is the folder of this tool's script. */
+        static Config parse(List<String> args, Path home) {
+            Path ours = home.resolve("../../packaging/tarball/target/quorate/bin/etcd").normalize();
+            Optional<Path> etcd = Optional.empty();
+            Path results = home.resolve("../../../docs/reference/performance").normalize();
+            Optional<Path> page = Optional.empty();
+            Duration timeBudget = DEFAULT_TIME_BUDGET;
+            Optional<Path> dataDirectory = Optional.empty();
+            Iterator<String> iterator = args.iterator();
+            while (iterator.hasNext()) {
+                String option = iterator.next();
+                if (!iterator.hasNext()) {
+                    throw new IllegalArgumentException(option + " needs a value");
+                }
+                String value = iterator.next();
+                switch (option) {
+                    case "--ours" -> ours = Path.of(value);
+                    case "--etcd" -> etcd = Optional.of(Path.of(value));
+                    case "--out" -> results = Path.of(value);
+                    case "--page" -> page = Optional.of(Path.of(value));
+                    case "--seconds" ->
+                            timeBudget =
+                                    Duration.ofSeconds(
+                                            BenchmarkOptions.parsePositive(option, value));
+                    case "--dir" -> dataDirectory = Optional.of(Path.of(value));
+                    default -> throw new IllegalArgumentException("no option " + option);
+                }
+            }
+            Path etcdExecutable =
+                    requireExecutable(
+                            "--etcd", etcd.orElseThrow(BenchmarkSuite::missingEtcdOption));
+            return new Config(
+                    requireExecutable("--ours", ours),
+                    etcdExecutable,
+                    results,
+                    page.orElse(results.resolveSibling("performance.md")),
+                    timeBudget,
+                    dataDirectory);
+        }
+
+        private static Path requireExecutable(String option, Path file) {
+            if (Files.isExecutable(file)) return file;
+            throw new IllegalArgumentException(option + ": no program " + file);
+        }
+    }
+
+    private BenchmarkSuite() {}
+
+    private static IllegalArgumentException missingEtcdOption() {
+        return new IllegalArgumentException("all needs --etcd FILE, the program to compare with");
+    }
+
+    private static Step step(String name, String commandLine) {
+        return new Step(name, List.of(commandLine.split(" ")));
+    }
+
+    private static String loadCommand(int clients, int connections, int warmUp) {
+        return String.format(
+                "load --workloads put,range,serializable --clients %d --connections %d"
+                        + " --warm-up %d --duration 4 --rounds 2",
+                clients, connections, warmUp);
+    }
+
+    private static String clusterCommand(int clients, int connections, int warmUp) {
+        return String.format(
+                "load --members 3 --workloads put,range --clients %d --connections %d"
+                        + " --warm-up %d --duration 5 --rounds 2",
+                clients, connections, warmUp);
+    }
+
+    /** Returns what was left out or failed, a line for each; empty when all is well. */
+    static List<String> run(Config config) throws IOException {
+        long start = System.nanoTime();
+        Files.createDirectories(config.results);
+        double estimatedSeconds = 0;
+        for (BenchmarkOptions options : plan(config, 1)) {
+            estimatedSeconds += estimateSeconds(options);
+        }
+        double factor = Math.min(1, config.timeBudget.toSeconds() / estimatedSeconds);
+        List<BenchmarkOptions> plan = plan(config, factor);
+        double remainingSeconds = 0;
+        for (BenchmarkOptions options : plan) remainingSeconds += estimateSeconds(options);
+        List<String> failures = new ArrayList<>();
+        try (ProgressDisplay progress =
+                ProgressDisplay.of(remainingSeconds, config.timeBudget.toSeconds())) {
+            for (int i = 0; i < plan.size(); i++) {
+                String name = STEPS.get(i).name();
+                double elapsed = (System.nanoTime() - start) / 1e9;
+                double fraction = estimateSeconds(plan.get(i)) / remainingSeconds;
+                double stepBudgetSeconds = (config.timeBudget.toSeconds() - elapsed) * fraction;
+                remainingSeconds -= estimateSeconds(plan.get(i));
+                if (stepBudgetSeconds <= 0) {
+                    failures.add(name + ": no time left; give more with --seconds");
+                    continue;
+                }
+                try {
+                    measure(config, name, plan.get(i).withTimeBudget(stepBudgetSeconds), progress);
+                } catch (IOException | RuntimeException e) {
+                    failures.add(name + ": " + e.getMessage());
+                }
+            }
+        }
+        return failures;
+    }
+
+    private static void measure(
+            Config config, String name, BenchmarkOptions options, ProgressDisplay progress)
+            throws IOException {
+        Report report =
+                BenchmarkRunner.run(options, BenchmarkRunner.scenarioFor(options.mode()), progress);
+        Files.writeString(
+                config.results.resolve(name + ".json"), report.json(RunMetadata.of(options)));
+    }
+
+    private static double estimateSeconds(BenchmarkOptions options) {
+        return options.rounds() * options.servers().size() * options.estimatedRoundSeconds();
+    }
+
+    /** The command lines, with times and numbers of keys made shorter by a factor. */
+    static List<BenchmarkOptions> plan(Config config, double factor) {
+        List<BenchmarkOptions> plan = new ArrayList<>();
+        for (Step step : STEPS) {
+            List<String> args = new ArrayList<>(step.args());
+            for (int i = 1; i < args.size(); i += 2) {
+                String option = args.get(i);
+                int minimum = SCALED_OPTIONS.contains(option) ? 1 : MIN_KEYS;
+                if (minimum == MIN_KEYS && !option.equals("--keys")) continue;
+                long scaled = Math.round(Integer.parseInt(args.get(i + 1)) * factor);
+                args.set(i + 1, Long.toString(Math.max(minimum, scaled)));
+            }
+            args.addAll(List.of("--server", "ours=" + config.ours));
+            args.addAll(List.of("--server", "etcd=" + config.etcd));
+            config.dataDirectory.ifPresent(
+                    directory -> args.addAll(List.of("--dir", directory.toString())));
+            plan.add(BenchmarkOptions.parse(args));
+        }
+        return plan;
+    }
+}

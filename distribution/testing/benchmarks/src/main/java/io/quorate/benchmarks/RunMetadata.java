@@ -1,0 +1,66 @@
+package io.quorate.benchmarks;
+
+import io.quorate.benchmarks.config.BenchmarkOptions;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** What numbers depend on: the command line, the machine, the versions, the day. */
+final class RunMetadata {
+    private RunMetadata() {}
+
+    static Map<String, String> of(BenchmarkOptions options) throws IOException {
+        Map<String, String> metadata = new LinkedHashMap<>();
+        metadata.put("command", options.commandLine());
+        metadata.put("date", LocalDate.now(ZoneOffset.UTC).toString());
+        metadata.put("machine", machine());
+        metadata.put(
+                "java", System.getProperty("java.vendor.version", Runtime.version().toString()));
+        for (BenchmarkOptions.Server server : options.servers()) {
+            metadata.put("server " + server.name(), version(server));
+        }
+        return metadata;
+    }
+
+    private static String machine() throws IOException {
+        return String.format(
+                Locale.ROOT,
+                "%d x %s, %.0f GiB, Linux %s",
+                Runtime.getRuntime().availableProcessors(),
+                field("/proc/cpuinfo", "model name"),
+                Double.parseDouble(field("/proc/meminfo", "MemTotal").replaceAll("\\D", ""))
+                        / (1 << 20),
+                System.getProperty("os.version"));
+    }
+
+    private static String field(String file, String name) throws IOException {
+        try (Stream<String> lines = Files.lines(Path.of(file))) {
+            return lines.filter(line -> line.startsWith(name))
+                    .map(line -> line.substring(line.indexOf(':') + 1).trim())
+                    .findFirst()
+                    .orElse("0");
+        }
+    }
+
+    /** The first line that the program says about itself. */
+    private static String version(BenchmarkOptions.Server server) throws IOException {
+        Process process =
+                new ProcessBuilder(server.executable().toString(), "--version")
+                        .redirectErrorStream(true)
+                        .start();
+        String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        return text.lines()
+                .map(String::trim)
+                .filter(line -> line.contains("Version"))
+                .findFirst()
+                .orElse("unknown");
+    }
+}

@@ -1,0 +1,160 @@
+package io.quorate.benchmarks.client;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.quorate.api.json.GatewayJson;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.TxnRequest;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedSelectorException;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * Makes calls as JSON, each on a connection that is idle, by the paths of etcd's gateway. Requests
+ * come in their wire form, answers go as the text that they are. One thread reads all connections
+ * and runs the callbacks, whatever executor a call names; deadlines are not looked at.
+ */
+final class JsonChannel extends Channel implements AutoCloseable {
+    private static final byte[] EMPTY = {};
+
+    private static final Map<MethodDescriptor<?, ?>, GatewayJson> REQUEST_CODECS =
+            Map.of(
+                    Rpcs.PUT, GatewayJson.of(PutRequest.getDescriptor()),
+                    Rpcs.RANGE, GatewayJson.of(RangeRequest.getDescriptor()),
+                    Rpcs.TXN, GatewayJson.of(TxnRequest.getDescriptor()));
+
+    private final Selector selector;
+
+    /** Guarded by itself. */
+    private final Deque<Http1Connection> idle = new ArrayDeque<>();
+
+    JsonChannel(List<Http1Connection> connections) throws IOException {
+        selector = Selector.open();
+        for (Http1Connection connection : connections) {
+            connection.socket().register(selector, SelectionKey.OP_READ, connection);
+        }
+        idle.addAll(connections);
+        Thread.ofPlatform().daemon().name("json-reader").start(this::read);
+    }
+
+    private void read() {
+        try {
+            while (true) {
+                selector.select(key -> read((Http1Connection) key.attachment()));
+            }
+        } catch (ClosedSelectorException e) {
+            // The measurement is over.
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void read(Http1Connection connection) {
+        try {
+            connection
+                    .read()
+                    .ifPresent(callback -> {
+                        // Before its callback, which makes the next call.
+                        synchronized (idle) {
+                            idle.push(connection);
+                        }
+                        callback.run();
+                    });
+        } catch (IOException e) {
+            connection.socket().keyFor(selector).cancel();
+            connection.fail(e);
+        }
+    }
+
+    @Override
+    public String authority() {
+        return "127.0.0.1";
+    }
+
+    @Override
+    public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
+        return new Call<>(method);
+    }
+
+    private void send(
+            MethodDescriptor<?, ?> method, byte[] message, ClientCall.Listener<byte[]> listener) {
+        byte[] body = REQUEST_CODECS.get(method).write(message, EMPTY, EMPTY);
+        // In the group KV a path ends as the method is called.
+        String head =
+                "POST /v3/kv/"
+                        + method.getBareMethodName().toLowerCase(Locale.ROOT)
+                        + " HTTP/1.1\r\nHost: 127.0.0.1\r\nAccept: */*\r\n"
+                        + "Content-Type: application/json\r\nContent-Length: "
+                        + body.length
+                        + "\r\n\r\n";
+        Http1Connection connection;
+        synchronized (idle) {
+            connection = idle.pop();
+        }
+        try {
+            connection.send(
+                    listener,
+                    ByteBuffer.wrap(head.getBytes(StandardCharsets.US_ASCII)),
+                    ByteBuffer.wrap(body));
+        } catch (IOException e) {
+            connection.fail(e);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (SelectionKey key : selector.keys()) key.channel().close();
+        selector.close();
+    }
+
+    /** One call; the methods of {@link Rpcs} take and give bytes. */
+    private final class Call<Q, A> extends ClientCall<Q, A> {
+        private final MethodDescriptor<Q, A> method;
+        private Listener<byte[]> listener;
+        private byte[] message;
+
+        Call(MethodDescriptor<Q, A> method) {
+            this.method = method;
+        }
+
+        @Override
+        @SuppressWarnings("unchecked")
+        public void start(Listener<A> listener, Metadata headers) {
+            this.listener = (Listener<byte[]>) listener;
+        }
+
+        @Override
+        public void sendMessage(Q message) {
+            this.message = (byte[]) message;
+        }
+
+        @Override
+        public void halfClose() {
+            send(method, message, listener);
+        }
+
+        @Override
+        public void request(int messages) {
+            // There is one answer, and it is wanted.
+        }
+
+        @Override
+        public void cancel(String message, Throwable cause) {
+            // The load tool cancels nothing but by closing all.
+        }
+    }
+}

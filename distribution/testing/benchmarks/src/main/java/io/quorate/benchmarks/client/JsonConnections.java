@@ -1,0 +1,38 @@
+package io.quorate.benchmarks.client;
+
+import io.grpc.Channel;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Connections of HTTP/1.1 that stay open, for calls as JSON. Two threads read them all, so that the
+ * measuring machine is left to the server.
+ */
+public final class JsonConnections implements ChannelPool, AutoCloseable {
+    private static final int READER_THREADS = 2;
+
+    private final List<JsonChannel> channels = new ArrayList<>();
+
+    /** To several members in turn. */
+    public JsonConnections(List<Integer> ports, int connections) throws IOException {
+        int readers = Math.min(READER_THREADS, connections);
+        List<List<Http1Connection>> groups = new ArrayList<>();
+        for (int i = 0; i < readers; i++) groups.add(new ArrayList<>());
+        for (int i = 0; i < connections; i++) {
+            groups.get(i % readers).add(new Http1Connection(ports.get(i / readers % ports.size())));
+        }
+        for (List<Http1Connection> group : groups) channels.add(new JsonChannel(group));
+    }
+
+    @Override
+    public Channel channelFor(int client) {
+        return channels.get(client % channels.size());
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (JsonChannel channel : channels) channel.close();
+    }
+}

@@ -1,0 +1,74 @@
+package io.quorate.benchmarks.client;
+
+import com.google.protobuf.ByteString;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import java.util.SplittableRandom;
+
+/**
+ * One combination to measure.
+ *
+ * @param connections HTTP/2 connections, at most one for each client
+ * @param clients calls under way at any time, over all connections
+ * @param keys distinct keys
+ * @param rate calls a second of an open loop; 0 = a closed loop
+ */
+public record LoadProfile(
+        int connections,
+        int clients,
+        int keyBytes,
+        int valueBytes,
+        int keys,
+        int rate,
+        int members) {
+    private static final int DEFAULT_KEY_BYTES = 16;
+    private static final int DEFAULT_VALUE_BYTES = 256;
+
+    public LoadProfile {
+        if (keyBytes < Integer.toString(keys).length()) {
+            throw new IllegalArgumentException("--key-bytes is too small for --keys");
+        }
+    }
+
+    public LoadProfile withKeys(int keys) {
+        return new LoadProfile(connections, clients, keyBytes, valueBytes, keys, rate, members);
+    }
+
+    public LoadProfile withClients(int clients) {
+        return new LoadProfile(connections, clients, keyBytes, valueBytes, keys, rate, members);
+    }
+
+    /** As the results name it: what differs from the usual. */
+    public String title() {
+        StringBuilder title = new StringBuilder(pluralize(clients, "client"));
+        if (members > 1) title.append(", ").append(pluralize(members, "member"));
+        if (keyBytes != DEFAULT_KEY_BYTES) title.append(", keys of ").append(keyBytes).append(" B");
+        if (valueBytes != DEFAULT_VALUE_BYTES) {
+            title.append(String.format(Locale.ROOT, ", values of %,d B", valueBytes));
+        }
+        if (rate > 0) title.append(String.format(Locale.ROOT, ", %,d calls/s", rate));
+        return title.toString();
+    }
+
+    public static String pluralize(long count, String noun) {
+        return String.format(Locale.ROOT, "%,d %s%s", count, noun, count == 1 ? "" : "s");
+    }
+
+    /** The key of that number: its digits, with zeros in front. */
+    public ByteString key(long index) {
+        return ByteString.copyFrom(zeroPad(index, keyBytes), StandardCharsets.US_ASCII);
+    }
+
+    /** A value that does not compress, the same for the same key. */
+    public ByteString value(long index) {
+        byte[] value = new byte[valueBytes];
+        new SplittableRandom(index).nextBytes(value);
+        return ByteString.copyFrom(value);
+    }
+
+    public static String zeroPad(long index, int width) {
+        String digits = Long.toString(index);
+        return "0".repeat(width - digits.length()) + digits;
+    }
+}

@@ -1,0 +1,80 @@
+package io.quorate.benchmarks.client;
+
+import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import io.quorate.benchmarks.timing.Histogram;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongFunction;
+
+/** So many calls in order of their numbers, some of them under way at any time. */
+public final class RequestLoop {
+    private final ChannelPool channels;
+    private final MethodDescriptor<byte[], byte[]> method;
+    private final long count;
+    private final int clients;
+    private final LongFunction<byte[]> requestFactory;
+    private final AtomicLong nextIndex = new AtomicLong();
+
+    public RequestLoop(
+            ChannelPool channels,
+            MethodDescriptor<byte[], byte[]> method,
+            long count,
+            int clients,
+            LongFunction<byte[]> requestFactory) {
+        this.channels = channels;
+        this.method = method;
+        this.count = count;
+        this.clients = clients;
+        this.requestFactory = requestFactory;
+    }
+
+    public Histogram run() {
+        Client[] workers = new Client[clients];
+        for (int i = 0; i < clients; i++) workers[i] = new Client(channels.channelFor(i));
+        for (Client client : workers) client.sendNext();
+        Histogram latencies = new Histogram();
+        for (Client client : workers) latencies.add(client.done.join());
+        return latencies;
+    }
+
+    private final class Client implements StreamObserver<byte[]> {
+        private final Channel channel;
+        private final Histogram latencies = new Histogram();
+        private final CompletableFuture<Histogram> done = new CompletableFuture<>();
+        private long sentNanos;
+
+        Client(Channel channel) {
+            this.channel = channel;
+        }
+
+        void sendNext() {
+            long i = nextIndex.getAndIncrement();
+            if (i >= count) {
+                done.complete(latencies);
+                return;
+            }
+            byte[] message = requestFactory.apply(i);
+            sentNanos = System.nanoTime();
+            ClientCalls.asyncUnaryCall(
+                    channel.newCall(method, GrpcConnections.ON_READER_THREAD), message, this);
+        }
+
+        @Override
+        public void onNext(byte[] response) {}
+
+        @Override
+        public void onError(Throwable cause) {
+            done.completeExceptionally(cause);
+        }
+
+        @Override
+        public void onCompleted() {
+            latencies.record(System.nanoTime() - sentNanos);
+            sendNext();
+        }
+    }
+}

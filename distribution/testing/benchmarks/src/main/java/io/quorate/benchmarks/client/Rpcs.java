@@ -1,0 +1,130 @@
+package io.quorate.benchmarks.client;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import io.quorate.api.proto.ClusterGrpc;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.api.proto.StatusRequest;
+import io.quorate.api.proto.StatusResponse;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Methods on encoded messages, and single calls that are not measured. */
+public final class Rpcs {
+    public static final MethodDescriptor<byte[], byte[]> PUT =
+            GrpcConnections.unary(KVGrpc.getPutMethod().getFullMethodName());
+    public static final MethodDescriptor<byte[], byte[]> RANGE =
+            GrpcConnections.unary(KVGrpc.getRangeMethod().getFullMethodName());
+    public static final MethodDescriptor<byte[], byte[]> DELETE =
+            GrpcConnections.unary(KVGrpc.getDeleteRangeMethod().getFullMethodName());
+    public static final MethodDescriptor<byte[], byte[]> TXN =
+            GrpcConnections.unary(KVGrpc.getTxnMethod().getFullMethodName());
+    public static final MethodDescriptor<byte[], byte[]> COMPACT =
+            GrpcConnections.unary(KVGrpc.getCompactMethod().getFullMethodName());
+    public static final MethodDescriptor<byte[], byte[]> DEFRAGMENT =
+            GrpcConnections.unary(MaintenanceGrpc.getDefragmentMethod().getFullMethodName());
+    static final MethodDescriptor<byte[], byte[]> STATUS =
+            GrpcConnections.unary(MaintenanceGrpc.getStatusMethod().getFullMethodName());
+    public static final MethodDescriptor<byte[], byte[]> HASH_KV =
+            GrpcConnections.unary(MaintenanceGrpc.getHashKVMethod().getFullMethodName());
+    public static final MethodDescriptor<byte[], byte[]> MEMBER_ADD =
+            GrpcConnections.unary(ClusterGrpc.getMemberAddMethod().getFullMethodName());
+
+    private static final int TIMEOUT_SECONDS = 60;
+    private static final int FILL_CONCURRENCY = 256;
+
+    private Rpcs() {}
+
+    /** The answer to one call; blocks. */
+    public static byte[] call(
+            Channel channel, MethodDescriptor<byte[], byte[]> method, byte[] request) {
+        return ClientCalls.blockingUnaryCall(
+                channel,
+                method,
+                CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS),
+                request);
+    }
+
+    /** Sends a call without a deadline; its answer completes the future, in the reader. */
+    public static CompletableFuture<byte[]> callAsync(
+            Channel channel, MethodDescriptor<byte[], byte[]> method, byte[] request) {
+        CompletableFuture<byte[]> response = new CompletableFuture<>();
+        ClientCalls.asyncUnaryCall(
+                channel.newCall(method, GrpcConnections.ON_READER_THREAD),
+                request,
+                new StreamObserver<>() {
+                    @Override
+                    public void onNext(byte[] message) {
+                        response.complete(message);
+                    }
+
+                    @Override
+                    public void onError(Throwable cause) {
+                        response.completeExceptionally(cause);
+                    }
+
+                    @Override
+                    public void onCompleted() {}
+                });
+        return response;
+    }
+
+    public static StatusResponse status(Channel channel) {
+        try {
+            return StatusResponse.parseFrom(
+                    call(channel, STATUS, StatusRequest.getDefaultInstance().toByteArray()));
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** The store's revision, as a linearizable or a local read has it. */
+    public static long revision(Channel channel, boolean serializable) {
+        byte[] request =
+                RangeRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("0"))
+                        .setCountOnly(true)
+                        .setSerializable(serializable)
+                        .build()
+                        .toByteArray();
+        try {
+            return RangeResponse.parseFrom(call(channel, RANGE, request)).getHeader().getRevision();
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Puts the keys with the numbers 0 to {@code count - 1}, modulo the setup's keys. */
+    public static void populate(GrpcConnections connections, LoadProfile profile, long count) {
+        new RequestLoop(
+                        connections,
+                        PUT,
+                        count,
+                        (int) Math.min(count, FILL_CONCURRENCY),
+                        i ->
+                                PutRequest.newBuilder()
+                                        .setKey(profile.key(i % profile.keys()))
+                                        .setValue(profile.value(i))
+                                        .build()
+                                        .toByteArray())
+                .run();
+    }
+
+    /** The end of the range of all keys that start so; no key may consist of 0xff only. */
+    public static ByteString prefixEnd(ByteString prefix) {
+        byte[] end = prefix.toByteArray();
+        end[end.length - 1]++;
+        return ByteString.copyFrom(end);
+    }
+}

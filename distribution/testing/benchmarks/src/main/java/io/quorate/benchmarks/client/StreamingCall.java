@@ -1,0 +1,44 @@
+package io.quorate.benchmarks.client;
+
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** An open stream whose answers are told in the connection's reader. */
+public final class StreamingCall extends ClientCall.Listener<byte[]> {
+    private final ClientCall<byte[], byte[]> call;
+    private final Consumer<byte[]> onResponse;
+    private final CompletableFuture<Void> failed;
+
+    public StreamingCall(
+            Channel channel,
+            MethodDescriptor<byte[], byte[]> method,
+            Consumer<byte[]> onResponse,
+            CompletableFuture<Void> failed) {
+        this.call = channel.newCall(method, GrpcConnections.ON_READER_THREAD);
+        this.onResponse = onResponse;
+        this.failed = failed;
+        call.start(this, new Metadata());
+        call.request(Integer.MAX_VALUE);
+    }
+
+    public void send(byte[] request) {
+        call.sendMessage(request);
+    }
+
+    @Override
+    public void onMessage(byte[] response) {
+        onResponse.accept(response);
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+        // Also when the server ends it well: these streams end with their connection.
+        failed.completeExceptionally(status.asRuntimeException());
+    }
+}

@@ -1,0 +1,443 @@
+package io.quorate.benchmarks.config;
+
+import io.quorate.benchmarks.client.LoadProfile;
+import io.quorate.benchmarks.workload.V2LoadGenerator;
+import io.quorate.benchmarks.workload.Workload;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/** What to measure: a command and its options, all checked when it is made. */
+public final class BenchmarkOptions {
+    /** The commands that measure server processes, with the defaults in which they differ. */
+    public enum Mode {
+        LOAD(3, 10_000, 64, 5, 10),
+        STEADY(1, 10_000, 1, 10, 20),
+        RESTART(1, 10_000, 1, 10, 60),
+        GAP(1, 1_000_000, 1, 10, 600),
+        IDLE(1, 0, 1, 10, 30),
+        JSON(3, 10_000, 100, 5, 10),
+        WATCH(3, 10_000, 64, 5, 10),
+        PROXY(3, 100, 64, 5, 10),
+        KEEPALIVE(3, 10_000, 64, 5, 10),
+        V2(3, 10_000, 100, 5, 10),
+        NEIGHBOUR(3, 10_000, 100, 8, 2),
+        SNAPSHOT(3, 100_000, 64, 1, 5),
+        FSYNCS(1, 10_000, 64, 1, 3),
+        START(5, 0, 64, 1, 1),
+        MEMORY(1, 1_000_000, 64, 1, 1),
+        FAILOVER(1, 10_000, 64, 2, 1),
+        CATCH_UP(1, 1_000_000, 64, 1, 1),
+        COMPACTION(1, 500_000, 16, 3, 10),
+        DEFRAGMENTATION(1, 400_000, 16, 3, 10),
+        DISK_STALL(1, 10_000, 16, 3, 10);
+
+        private final int rounds;
+        private final int keys;
+        private final int clients;
+        private final int warmUpSeconds;
+        private final int seconds;
+
+        Mode(int rounds, int keys, int clients, int warmUpSeconds, int seconds) {
+            this.rounds = rounds;
+            this.keys = keys;
+            this.clients = clients;
+            this.warmUpSeconds = warmUpSeconds;
+            this.seconds = seconds;
+        }
+
+        private int members() {
+            return switch (this) {
+                case STEADY, RESTART, GAP, IDLE, FAILOVER -> 3;
+                default -> 1;
+            };
+        }
+
+        /** Calls a second; 0 is a closed loop. */
+        private List<Integer> rates() {
+            return switch (this) {
+                case STEADY -> List.of(100, 500, 2_000);
+                case RESTART, GAP -> List.of(500);
+                default -> List.of(0);
+            };
+        }
+
+        private String workloads() {
+            return this == JSON ? "put,range" : "put,range,serializable";
+        }
+
+        /** As it is written on the command line. */
+        public String command() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+    }
+
+    /** A program under the name that the results carry. */
+    public record Server(String name, Path executable) {}
+
+    /** Which members the clients talk to. */
+    public enum Target {
+        ALL,
+        LEADER
+    }
+
+    /** What is assumed of any server when the time a run takes is estimated; puts a second. */
+    private static final int ESTIMATED_PUTS_PER_SECOND = 20_000;
+
+    private final Mode mode;
+    private final List<String> args;
+    private final Map<String, List<String>> valuesByOption = new LinkedHashMap<>();
+    private final List<Server> servers;
+    private final List<LoadProfile> profiles = new ArrayList<>();
+    private final List<Workload.Kind> workloads;
+    private final List<Integer> watchers;
+    private final int leases;
+    private final int members;
+    private final Target target;
+    private final Duration warmUp;
+    private final Duration duration;
+    private final long requestLimit;
+    private final int rounds;
+    private final int kills;
+    private final int busyLoops;
+    private final Duration idle;
+    private final Optional<Duration> budget;
+    private final Path directory;
+    private final Optional<Path> json;
+
+    private static final List<String> KNOWN_OPTIONS =
+            List.of(
+                    "--server",
+                    "--server-flag",
+                    "--workloads",
+                    "--connections",
+                    "--clients",
+                    "--key-bytes",
+                    "--value-bytes",
+                    "--keys",
+                    "--rate",
+                    "--watchers",
+                    "--leases",
+                    "--members",
+                    "--target",
+                    "--warm-up",
+                    "--duration",
+                    "--total",
+                    "--rounds",
+                    "--kills",
+                    "--busy-loops",
+                    "--idle",
+                    "--seconds",
+                    "--dir",
+                    "--json");
+
+    private BenchmarkOptions(Mode mode, List<String> args) {
+        this.mode = mode;
+        this.args = List.copyOf(args);
+        for (int i = 1; i < args.size(); i += 2) {
+            String option = args.get(i);
+            if (!KNOWN_OPTIONS.contains(option)) {
+                throw new IllegalArgumentException("no option " + option);
+            }
+            if (i + 1 == args.size()) throw new IllegalArgumentException(option + " needs a value");
+            valuesByOption.computeIfAbsent(option, name -> new ArrayList<>()).add(args.get(i + 1));
+        }
+        servers = values("--server").stream().map(BenchmarkOptions::parseServer).toList();
+        if (servers.isEmpty() || servers.size() > 2) {
+            throw new IllegalArgumentException("one --server or two are needed");
+        }
+        if (servers.size() == 2 && servers.get(0).name().equals(servers.get(1).name())) {
+            throw new IllegalArgumentException("both servers are named " + servers.get(0).name());
+        }
+        members = number("--members", mode.members());
+        int minMembers = mode == Mode.FAILOVER || mode == Mode.RESTART ? 3 : 1;
+        if (members < minMembers) {
+            throw new IllegalArgumentException(mode.command() + " needs 3 members or more");
+        }
+        target = target(lastValue("--target").orElse("all"));
+        if (mode == Mode.RESTART && target != Target.ALL) {
+            throw new IllegalArgumentException("restart calls all members; leave --target out");
+        }
+        workloads = workloads(lastValue("--workloads").orElse(mode.workloads()));
+        watchers = numbers("--watchers", "1000");
+        leases = number("--leases", 1_000);
+        warmUp = Duration.ofSeconds(number("--warm-up", mode.warmUpSeconds));
+        duration = Duration.ofSeconds(number("--duration", mode.seconds));
+        requestLimit = number("--total", 0);
+        rounds = number("--rounds", mode.rounds);
+        kills = number("--kills", 5);
+        busyLoops = number("--busy-loops", 0);
+        idle = Duration.ofSeconds(number("--idle", 5));
+        budget =
+                lastValue("--seconds")
+                        .map(text -> Duration.ofSeconds(parsePositive("--seconds", text)));
+        directory = Path.of(lastValue("--dir").orElse(System.getProperty("java.io.tmpdir")));
+        json = lastValue("--json").map(Path::of);
+        buildProfiles();
+        boolean tooFewKeys = profiles.stream().anyMatch(profile -> profile.keys() < 1_000);
+        if (tooFewKeys && workloads.contains(Workload.Kind.PREFIX)) {
+            throw new IllegalArgumentException("the workload prefix needs --keys 1000 or more");
+        }
+        if (mode == Mode.JSON && workloads.contains(Workload.Kind.KUBERNETES)) {
+            throw new IllegalArgumentException("kubernetes reads its answers: load measures it");
+        }
+    }
+
+    /** Every combination of the lists that were given. */
+    private void buildProfiles() {
+        String defaultClients =
+                mode == Mode.FSYNCS ? "1,10,100,1000" : String.valueOf(mode.clients);
+        int keys = lastValue("--keys").isEmpty() ? mode.keys : number("--keys", 0);
+        for (int keyBytes : numbers("--key-bytes", "16")) {
+            for (int valueBytes : numbers("--value-bytes", "256")) {
+                for (int clients : numbers("--clients", defaultClients)) {
+                    for (int connections : numbers("--connections", "4")) {
+                        for (int rate : rates()) {
+                            profiles.add(
+                                    new LoadProfile(
+                                            Math.min(connections, clients),
+                                            clients,
+                                            keyBytes,
+                                            valueBytes,
+                                            keys,
+                                            rate,
+                                            members));
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    private List<Integer> rates() {
+        return lastValue("--rate").isEmpty() ? mode.rates() : numbers("--rate", "");
+    }
+
+    /** Reads the command line; an {@link IllegalArgumentException} names what is wrong with it. */
+    public static BenchmarkOptions parse(List<String> args) {
+        if (args.isEmpty()) throw new IllegalArgumentException("no command");
+        Mode mode =
+                mode(args.getFirst())
+                        .orElseThrow(() ->
+                                new IllegalArgumentException("no command " + args.getFirst()));
+        return new BenchmarkOptions(mode, args);
+    }
+
+    /** The command of that name, unless it is one of those that start no server. */
+    static Optional<Mode> mode(String command) {
+        return Arrays.stream(Mode.values())
+                .filter(mode -> mode.command().equals(command))
+                .findAny();
+    }
+
+    /** The same, but begins no round that would probably end after so many seconds. */
+    public BenchmarkOptions withTimeBudget(double seconds) {
+        List<String> extended = new ArrayList<>(args);
+        extended.addAll(List.of("--seconds", Long.toString(Math.max(1, Math.round(seconds)))));
+        return new BenchmarkOptions(mode, extended);
+    }
+
+    public Mode mode() {
+        return mode;
+    }
+
+    /** One server, or two to compare. */
+    public List<Server> servers() {
+        return servers;
+    }
+
+    public List<String> serverNames() {
+        return servers.stream().map(Server::name).toList();
+    }
+
+    public List<String> serverFlags() {
+        return values("--server-flag");
+    }
+
+    public List<Workload.Kind> workloads() {
+        return workloads;
+    }
+
+    /** All combinations to measure; at least one. */
+    public List<LoadProfile> profiles() {
+        return profiles;
+    }
+
+    /** For the runs that measure one combination only. */
+    public LoadProfile profile() {
+        return profiles.getFirst();
+    }
+
+    /** Watchers of one key, over all connections; one number for each measurement. */
+    public List<Integer> watchers() {
+        return watchers;
+    }
+
+    /** Leases kept alive in turn. */
+    public int leases() {
+        return leases;
+    }
+
+    public int members() {
+        return members;
+    }
+
+    public Target target() {
+        return target;
+    }
+
+    public Duration warmUp() {
+        return warmUp;
+    }
+
+    public Duration duration() {
+        return duration;
+    }
+
+    /** Calls to measure; 0 = go by {@link #duration()}. */
+    public long requestLimit() {
+        return requestLimit;
+    }
+
+    public int rounds() {
+        return rounds;
+    }
+
+    /** How often the leader of one cluster is killed. */
+    public int kills() {
+        return kills;
+    }
+
+    /** Threads that compete with the servers for the cores. */
+    public int busyLoops() {
+        return busyLoops;
+    }
+
+    public Duration idle() {
+        return idle;
+    }
+
+    /** No further round is begun that would end after this. */
+    public Optional<Duration> budget() {
+        return budget;
+    }
+
+    /** Where data directories are made. */
+    public Path directory() {
+        return directory;
+    }
+
+    public Optional<Path> json() {
+        return json;
+    }
+
+    /** The servers in the order of one round: every other round starts with the second. */
+    public List<Server> serversInRound(int round) {
+        return round % 2 == 0 ? servers : servers.reversed();
+    }
+
+    /** The command line without paths of this machine, for the results. */
+    public String commandLine() {
+        List<String> parts = new ArrayList<>(List.of(args.getFirst()));
+        for (int i = 1; i < args.size(); i += 2) {
+            String option = args.get(i);
+            if (List.of("--dir", "--json", "--seconds").contains(option)) continue;
+            parts.add(option);
+            parts.add(
+                    option.equals("--server")
+                            ? parseServer(args.get(i + 1)).name() + "=…"
+                            : args.get(i + 1));
+        }
+        return String.join(" ", parts);
+    }
+
+    /** About how long one server takes in one round, for the progress bar. */
+    public double estimatedRoundSeconds() {
+        double window = warmUp.toSeconds() + duration.toSeconds();
+        double populateSeconds = profiles.getLast().keys() / (double) ESTIMATED_PUTS_PER_SECOND;
+        double start = 1.5 + 1.5 * members;
+        return start
+                + switch (mode) {
+                    case LOAD -> profiles.size() * workloads.size() * window + populateSeconds;
+                    case GAP -> window + members * populateSeconds;
+                    case JSON -> profiles.size() * workloads.size() * 2 * window + populateSeconds;
+                    case FSYNCS, STEADY -> profiles.size() * window;
+                    case WATCH, PROXY -> watchers.size() * window;
+                    case KEEPALIVE, IDLE -> window;
+                    case RESTART -> window + 4.0 * members;
+                    case V2 ->
+                            profiles.size() * V2LoadGenerator.Kind.values().length * window
+                                    + 10 * populateSeconds;
+                    case NEIGHBOUR -> warmUp.toSeconds() + 10 * duration.toSeconds();
+                    case SNAPSHOT -> window + populateSeconds;
+                    case START, MEMORY ->
+                            2.5 * populateSeconds
+                                    + idle.toSeconds() * (populateSeconds == 0 ? 1 : 2)
+                                    + 2;
+                    case FAILOVER -> kills * 5.0;
+                    case CATCH_UP -> 2 * populateSeconds + 2;
+                    case COMPACTION, DEFRAGMENTATION ->
+                            populateSeconds + window + duration.toSeconds() + 2;
+                    case DISK_STALL -> window + 2;
+                };
+    }
+
+    static Server parseServer(String text) {
+        int equals = text.indexOf('=');
+        if (equals < 1) throw new IllegalArgumentException("--server needs NAME=FILE");
+        return new Server(text.substring(0, equals), Path.of(text.substring(equals + 1)));
+    }
+
+    private static List<Workload.Kind> workloads(String text) {
+        List<Workload.Kind> workloads = new ArrayList<>();
+        for (String name : text.split(",")) workloads.add(Workload.Kind.of(name.trim()));
+        return List.copyOf(workloads);
+    }
+
+    private static Target target(String text) {
+        return switch (text) {
+            case "all" -> Target.ALL;
+            case "leader" -> Target.LEADER;
+            default -> throw new IllegalArgumentException("--target is all or leader");
+        };
+    }
+
+    private List<String> values(String option) {
+        return valuesByOption.getOrDefault(option, List.of());
+    }
+
+    private Optional<String> lastValue(String option) {
+        List<String> values = values(option);
+        return values.isEmpty() ? Optional.empty() : Optional.of(values.getLast());
+    }
+
+    private int number(String option, int defaultValue) {
+        return lastValue(option).map(text -> parsePositive(option, text)).orElse(defaultValue);
+    }
+
+    private List<Integer> numbers(String option, String defaultValue) {
+        List<Integer> numbers = new ArrayList<>();
+        for (String text : lastValue(option).orElse(defaultValue).split(",")) {
+            numbers.add(parsePositive(option, text.trim()));
+        }
+        return List.copyOf(numbers);
+    }
+
+    public static int parsePositive(String option, String text) {
+        int value;
+        try {
+            value = Integer.parseInt(text);
+        } catch (NumberFormatException e) {
+            throw new IllegalArgumentException(option + " needs a number, not " + text, e);
+        }
+        if (value < 1) throw new IllegalArgumentException(option + " must be at least 1");
+        return value;
+    }
+}

@@ -1,0 +1,87 @@
+package io.quorate.benchmarks.config;
+
+import java.nio.file.Path;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * What a measurement of storage is about.
+ *
+ * @param backend name of the storage plugin, for the stores alone
+ * @param server the server, for a whole member
+ * @param settings of the plugin
+ * @param batch rows that one commit puts
+ * @param clients calls under way at any time
+ * @param deletes whether a member deletes, compacts and defragments too
+ * @param directory where data directories are made
+ */
+public record StorageOptions(
+        String backend,
+        Optional<BenchmarkOptions.Server> server,
+        Map<String, String> settings,
+        int keys,
+        int valueBytes,
+        int batch,
+        int clients,
+        int rounds,
+        boolean deletes,
+        Path directory,
+        Optional<Path> json) {
+    public static StorageOptions parse(List<String> args) {
+        String backend = "file";
+        Optional<BenchmarkOptions.Server> server = Optional.empty();
+        Map<String, String> settings = new TreeMap<>();
+        int keys = 1_000_000;
+        int valueBytes = 300;
+        int batch = 1_000;
+        int clients = 256;
+        int rounds = 25;
+        boolean deletes = true;
+        Path directory = Path.of(System.getProperty("java.io.tmpdir"));
+        Optional<Path> json = Optional.empty();
+        Iterator<String> iterator = args.iterator();
+        while (iterator.hasNext()) {
+            String option = iterator.next();
+            if (!iterator.hasNext()) throw new IllegalArgumentException(option + " needs a value");
+            String value = iterator.next();
+            switch (option) {
+                case "--backend" -> backend = value;
+                case "--server" -> server = Optional.of(BenchmarkOptions.parseServer(value));
+                case "--setting" ->
+                        settings.put(
+                                settingName(value),
+                                value.substring(settingName(value).length() + 1));
+                case "--keys" -> keys = BenchmarkOptions.parsePositive(option, value);
+                case "--value-bytes" -> valueBytes = BenchmarkOptions.parsePositive(option, value);
+                case "--batch" -> batch = BenchmarkOptions.parsePositive(option, value);
+                case "--clients" -> clients = BenchmarkOptions.parsePositive(option, value);
+                case "--rounds" -> rounds = BenchmarkOptions.parsePositive(option, value);
+                case "--deletes" -> deletes = !value.equals("no");
+                case "--dir" -> directory = Path.of(value);
+                case "--json" -> json = Optional.of(Path.of(value));
+                default -> throw new IllegalArgumentException("no option " + option);
+            }
+        }
+        return new StorageOptions(
+                backend,
+                server,
+                Map.copyOf(settings),
+                keys,
+                valueBytes,
+                batch,
+                clients,
+                rounds,
+                deletes,
+                directory,
+                json);
+    }
+
+    private static String settingName(String setting) {
+        int equals = setting.indexOf('=');
+        if (equals < 1) throw new IllegalArgumentException("--setting needs KEY=VALUE");
+        return setting.substring(0, equals);
+    }
+}

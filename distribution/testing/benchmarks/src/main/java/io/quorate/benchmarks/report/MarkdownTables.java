@@ -1,0 +1,235 @@
+package io.quorate.benchmarks.report;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Tables in Markdown from results: medians of all rounds, ratios with their spread. */
+public final class MarkdownTables {
+    /**
+     * What a page has around what is made: {@code <!-- results: start -->} around a table, {@code
+     * load-*} of many files.
+     */
+    private static final Pattern PLACEHOLDER =
+            Pattern.compile(
+                    "(<!-- results: (\\S+) -->\n).*?(<!-- end of results -->)", Pattern.DOTALL);
+
+    /** Columns of the commands that drive a server with calls. */
+    private static final List<Report.Metric> COLUMNS =
+            List.of(
+                    Report.Metric.PER_SECOND,
+                    Report.Metric.P50,
+                    Report.Metric.P99,
+                    Report.Metric.CPU,
+                    Report.Metric.LOG_SYNCS);
+
+    /** Columns of {@code steady}, where the rate is given. */
+    private static final List<Report.Metric> STEADY_COLUMNS =
+            List.of(
+                    Report.Metric.P50,
+                    Report.Metric.P99,
+                    Report.Metric.P999,
+                    Report.Metric.CPU,
+                    Report.Metric.RSS);
+
+    /** Where a ratio stands beside, so that lines stay short. */
+    private static final Set<Report.Metric> WITH_RATIO =
+            Set.of(
+                    Report.Metric.PER_SECOND,
+                    Report.Metric.P50,
+                    Report.Metric.P99,
+                    Report.Metric.P999);
+
+    private static final Set<String> WIDE_COMMANDS =
+            Set.of("load", "json", "watch", "keepalive", "fsyncs");
+
+    private MarkdownTables() {}
+
+    /**
+     * The page with all its tables made anew; a place without results stays as it is.
+     *
+     * @param onMissing told of each place without results
+     */
+    public static String updatePage(
+            String page, List<ResultFile> resultFiles, Consumer<String> onMissing) {
+        return PLACEHOLDER
+                .matcher(page)
+                .replaceAll(placeholder -> {
+                    String pattern = placeholder.group(2);
+                    Pattern names =
+                            Pattern.compile(Pattern.quote(pattern).replace("*", "\\E.*\\Q"));
+                    String generated = tables(names, resultFiles);
+                    if (generated.isEmpty()) onMissing.accept(pattern);
+                    String replacement =
+                            placeholder.group(1) + "\n" + generated + "\n" + placeholder.group(3);
+                    return Matcher.quoteReplacement(
+                            generated.isEmpty() ? placeholder.group() : replacement);
+                });
+    }
+
+    private static String tables(Pattern names, List<ResultFile> resultFiles) {
+        List<ResultFile> matching =
+                resultFiles.stream()
+                        .filter(results -> names.matcher(results.name()).matches())
+                        .toList();
+        return matching.isEmpty() ? "" : table(matching);
+    }
+
+    /** One table of several files of the same kind. */
+    public static String table(List<ResultFile> files) {
+        if (!files.getFirst().storageResults().isEmpty()) return storageTable(files);
+        List<ResultFile.Row> rows =
+                files.stream().flatMap(results -> results.rows().stream()).toList();
+        List<String> servers =
+                List.copyOf(
+                        rows.stream()
+                                .flatMap(row -> row.values().keySet().stream())
+                                .collect(Collectors.toCollection(LinkedHashSet::new)));
+        String command = files.getFirst().metadata().getOrDefault("command", "load").split(" ")[0];
+        if (command.equals("steady")) {
+            return commandLines(files) + wideTable(rows, servers, STEADY_COLUMNS);
+        }
+        String table =
+                WIDE_COMMANDS.contains(command)
+                        ? wideTable(rows, servers, COLUMNS)
+                        : narrowTable(rows, servers);
+        return commandLines(files) + table;
+    }
+
+    private static String commandLines(List<ResultFile> files) {
+        StringBuilder out = new StringBuilder();
+        for (ResultFile results : files) {
+            out.append("    run ").append(results.metadata().get("command")).append('\n');
+        }
+        return out.append('\n').toString();
+    }
+
+    /** A line for each work, grouped by its title, with the usual metrics beside each other. */
+    private static String wideTable(
+            List<ResultFile.Row> rows, List<String> servers, List<Report.Metric> metrics) {
+        Map<String, Map<String, List<ResultFile.Row>>> rowsByOperation = new LinkedHashMap<>();
+        for (ResultFile.Row row : rows) {
+            if (Report.Metric.of(row.metric()).filter(metrics::contains).isEmpty()) continue;
+            rowsByOperation
+                    .computeIfAbsent(row.title(), title -> new LinkedHashMap<>())
+                    .computeIfAbsent(row.setup(), setup -> new ArrayList<>())
+                    .add(row);
+        }
+        List<Report.Metric> columns =
+                metrics.stream()
+                        .filter(metric -> rows.stream().anyMatch(row -> row.hasMetric(metric)))
+                        .toList();
+        List<String> header = new ArrayList<>(List.of("work", ""));
+        for (Report.Metric metric : columns) {
+            header.add(metric.label() + " " + servers.getFirst());
+            header.addAll(servers.subList(1, servers.size()));
+            if (hasRatio(metric, servers)) header.add("ratio");
+        }
+        List<List<String>> lines = new ArrayList<>();
+        rowsByOperation.forEach((title, setups) ->
+                setups.forEach((setup, matching) -> {
+                    List<String> cells = new ArrayList<>(List.of(title, setup));
+                    for (Report.Metric metric : columns) {
+                        cells.addAll(cells(metric, matching, servers));
+                    }
+                    lines.add(cells);
+                }));
+        return markdown(header, lines);
+    }
+
+    private static boolean hasRatio(Report.Metric metric, List<String> servers) {
+        return servers.size() == 2 && WITH_RATIO.contains(metric);
+    }
+
+    private static List<String> cells(
+            Report.Metric metric, List<ResultFile.Row> rows, List<String> servers) {
+        Optional<ResultFile.Row> row =
+                rows.stream().filter(candidate -> candidate.hasMetric(metric)).findAny();
+        List<String> cells = new ArrayList<>();
+        for (String server : servers) {
+            cells.add(row.map(candidate -> median(candidate, server)).orElse(""));
+        }
+        if (hasRatio(metric, servers)) cells.add(row.map(MarkdownTables::ratio).orElse(""));
+        return cells;
+    }
+
+    /** A line for each metric. */
+    private static String narrowTable(List<ResultFile.Row> rows, List<String> servers) {
+        List<String> header = new ArrayList<>(List.of("work", "metric"));
+        header.addAll(servers);
+        if (servers.size() == 2) header.add("ratio");
+        List<List<String>> lines = new ArrayList<>();
+        for (ResultFile.Row row : rows) {
+            List<String> cells = new ArrayList<>(List.of(row.label(), row.metric()));
+            for (String server : servers) cells.add(median(row, server));
+            if (servers.size() == 2) cells.add(ratio(row));
+            lines.add(cells);
+        }
+        return markdown(header, lines);
+    }
+
+    /** A column for each file. */
+    private static String storageTable(List<ResultFile> files) {
+        List<String> header = new ArrayList<>(List.of(""));
+        Set<String> names = new LinkedHashSet<>();
+        for (ResultFile results : files) {
+            header.add(results.name());
+            names.addAll(results.storageResults().keySet());
+        }
+        List<List<String>> lines = new ArrayList<>();
+        for (String name : names) {
+            List<String> cells = new ArrayList<>(List.of(name));
+            for (ResultFile results : files) {
+                Double value = results.storageResults().get(name);
+                cells.add(value == null ? "" : formatNumber(value));
+            }
+            lines.add(cells);
+        }
+        return markdown(header, lines);
+    }
+
+    private static String median(ResultFile.Row row, String server) {
+        List<Double> values = row.values().getOrDefault(server, List.of());
+        return values.isEmpty() ? "" : formatNumber(Report.median(values));
+    }
+
+    private static String ratio(ResultFile.Row row) {
+        if (row.ratios().isEmpty()) return "";
+        String median = formatNumber(Report.median(row.ratios()));
+        if (row.ratios().size() == 1) return median;
+        return String.format(
+                "%s (%s .. %s)",
+                median,
+                formatNumber(Collections.min(row.ratios())),
+                formatNumber(Collections.max(row.ratios())));
+    }
+
+    /** With three digits that count, or all before the point. */
+    static String formatNumber(double value) {
+        double magnitude = Math.abs(value);
+        String format = magnitude >= 100 ? "%,.0f" : magnitude >= 10 ? "%.1f" : "%.2f";
+        return String.format(Locale.ROOT, format, value);
+    }
+
+    private static String markdown(List<String> header, List<List<String>> lines) {
+        StringBuilder out = new StringBuilder();
+        append(out, header);
+        append(out, Collections.nCopies(header.size(), "---"));
+        for (List<String> line : lines) append(out, line);
+        return out.toString();
+    }
+
+    private static void append(StringBuilder out, List<String> cells) {
+        out.append("| ").append(String.join(" | ", cells)).append(" |\n");
+    }
+}

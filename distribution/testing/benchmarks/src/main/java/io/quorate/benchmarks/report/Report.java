@@ -1,0 +1,262 @@
+package io.quorate.benchmarks.report;
+
+import io.quorate.api.common.JsonWriter;
+import io.quorate.benchmarks.timing.Histogram;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Results of several rounds by server, work, setup and metric; with two servers, the ratios of the
+ * first to the second, round by round, with their spread.
+ */
+public final class Report {
+    public enum Metric {
+        PER_SECOND("calls/s", true),
+        MEBIBYTES_PER_SECOND("MiB/s", true),
+        P50("p50 us", false),
+        P99("p99 us", false),
+        P99_CORRECTED("p99 us corrected", false),
+        P999("p99.9 us", false),
+        MAX("max us", false),
+        CPU("server CPU us/call", false),
+        CPU_UTILIZATION("CPU ms/s", false),
+        SLOW_REQUESTS("calls over 100 ms", false),
+        REJECTED("refused calls/s", false),
+        WATCHES("watches at the member", false),
+        RSS("RSS MiB", false),
+        PEAK_RSS("peak RSS MiB", false),
+        LOG_SYNCS("log fsyncs/call", false),
+        COMMITS("state commits/s", false),
+        MILLIS("ms", false),
+        FIRST_RESPONSE("ms to first answer", false),
+        CPU_MILLIS("CPU ms to first answer", false),
+        GAP("longest gap ms", false),
+        RELATIVE_THROUGHPUT("throughput to without", true);
+
+        private final String label;
+        private final boolean higherIsBetter;
+
+        Metric(String label, boolean higherIsBetter) {
+            this.label = label;
+            this.higherIsBetter = higherIsBetter;
+        }
+
+        /** With its unit, as tables and files have it. */
+        String label() {
+            return label;
+        }
+
+        boolean higherIsBetter() {
+            return higherIsBetter;
+        }
+
+        static Optional<Metric> of(String label) {
+            return Arrays.stream(values()).filter(metric -> metric.label.equals(label)).findAny();
+        }
+    }
+
+    /** What a row is about: the work, how it was done, and what was measured of it. */
+    record Row(String title, String setup, Metric metric) {
+        String name() {
+            return setup.isEmpty() ? title : title + ", " + setup;
+        }
+    }
+
+    /** Durations of all rounds of one server. */
+    record Curve(String title, String setup, String server) {}
+
+    /** The points of a curve: shares, up to all. */
+    private static final double[] QUANTILES = {
+        0, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.98, 0.99, 0.995, 0.998, 0.999, 0.9995, 0.9999, 1
+    };
+
+    private final List<String> servers;
+    private final Map<Row, Map<String, List<Double>>> rows = new LinkedHashMap<>();
+    private final Map<Curve, Histogram> curves = new LinkedHashMap<>();
+    private final List<ResultFile.TimeSeries> timeSeries = new ArrayList<>();
+
+    public Report(List<String> servers) {
+        this.servers = servers;
+    }
+
+    public void add(String server, String title, String setup, Metric metric, double value) {
+        rows.computeIfAbsent(new Row(title, setup, metric), row -> new LinkedHashMap<>())
+                .computeIfAbsent(server, name -> new ArrayList<>())
+                .add(value);
+    }
+
+    /** Whether anything of that server was measured. */
+    public boolean hasResultsFor(String server) {
+        return rows.values().stream().anyMatch(values -> values.containsKey(server));
+    }
+
+    /** Adds the quantiles of one round, and all of it to the curve of all rounds. */
+    public void addLatencies(String server, String title, String setup, Histogram latencies) {
+        addQuantiles(server, title, setup, latencies);
+        curves.computeIfAbsent(new Curve(title, setup, server), curve -> new Histogram())
+                .add(latencies);
+    }
+
+    public void addQuantiles(String server, String title, String setup, Histogram latencies) {
+        add(server, title, setup, Metric.P50, latencies.quantile(0.5) / 1e3);
+        add(server, title, setup, Metric.P99, latencies.quantile(0.99) / 1e3);
+        add(server, title, setup, Metric.P999, latencies.quantile(0.999) / 1e3);
+        add(server, title, setup, Metric.MAX, latencies.max() / 1e3);
+    }
+
+    /** Keeps the latencies of puts over time, in the place of those of an earlier round. */
+    public void addTimeSeries(String server, String setup, List<ResultFile.Sample> samples) {
+        timeSeries.removeIf(
+                series -> series.server().equals(server) && series.setup().equals(setup));
+        timeSeries.add(new ResultFile.TimeSeries(setup, server, samples));
+        timeSeries.sort(Comparator.comparing(series -> servers.indexOf(series.server())));
+    }
+
+    /** Medians with the smallest and the largest value, one row per metric. */
+    public String table() {
+        int width = rows.keySet().stream().mapToInt(row -> row.name().length()).max().orElse(1);
+        String rowFormat = "%-" + (width + 2) + "s %-24s";
+        StringBuilder out = new StringBuilder();
+        out.append(String.format(Locale.ROOT, rowFormat, "", ""));
+        for (String server : servers) out.append(String.format(Locale.ROOT, "%-36s", server));
+        if (servers.size() == 2) {
+            out.append(servers.get(0)).append(" / ").append(servers.get(1));
+        }
+        out.append('\n');
+        rows.forEach((row, values) -> {
+            out.append(String.format(Locale.ROOT, rowFormat, row.name(), row.metric.label));
+            for (String server : servers) {
+                List<Double> serverValues = values.getOrDefault(server, List.of());
+                out.append(
+                        String.format(Locale.ROOT, "%-36s", formatMedianAndRange(serverValues, 1)));
+            }
+            if (servers.size() == 2) out.append(formatMedianAndRange(ratios(values), 2));
+            out.append('\n');
+        });
+        return out.toString();
+    }
+
+    /**
+     * The same for programs, with the latency curves; {@link ResultFile} reads it.
+     *
+     * @param metadata what the numbers depend on, by name
+     */
+    public String json(Map<String, String> metadata) {
+        StringBuilder out = new StringBuilder("{\n");
+        metadata.forEach((name, value) ->
+                out.append("  ")
+                        .append(JsonWriter.quote(name))
+                        .append(": ")
+                        .append(JsonWriter.quote(value))
+                        .append(",\n"));
+        List<String> lines = new ArrayList<>();
+        rows.forEach((row, values) -> lines.add(json(row, values)));
+        out.append("  \"rows\": [\n").append(String.join(",\n", lines)).append("\n  ],\n");
+        if (!timeSeries.isEmpty()) {
+            String joined = String.join(",\n", timeSeries.stream().map(Report::json).toList());
+            out.append("  \"courses\": [\n").append(joined).append("\n  ],\n");
+        }
+        lines.clear();
+        curves.forEach((curve, latencies) -> lines.add(json(curve, latencies)));
+        out.append("  \"curves\": [");
+        if (!lines.isEmpty()) out.append('\n').append(String.join(",\n", lines)).append("\n  ");
+        return out.append("]\n}\n").toString();
+    }
+
+    private String json(Row row, Map<String, List<Double>> values) {
+        StringBuilder out =
+                new StringBuilder("    {\"title\": ").append(JsonWriter.quote(row.title));
+        out.append(", \"setup\": ").append(JsonWriter.quote(row.setup));
+        out.append(", \"metric\": ").append(JsonWriter.quote(row.metric.label));
+        out.append(", \"values\": {");
+        List<String> parts = new ArrayList<>();
+        values.forEach((server, serverValues) ->
+                parts.add(JsonWriter.quote(server) + ": " + formatNumbers(serverValues)));
+        out.append(String.join(", ", parts)).append('}');
+        List<Double> ratios = ratios(values);
+        if (!ratios.isEmpty()) out.append(", \"ratio\": ").append(formatNumbers(ratios));
+        return out.append('}').toString();
+    }
+
+    /** With up to four digits behind the point. */
+    static String formatNumber(double value) {
+        if (!Double.isFinite(value)) throw new IllegalArgumentException("no number: " + value);
+        return String.format(Locale.ROOT, "%.4f", value).replaceAll("\\.?0+$", "");
+    }
+
+    private static String formatNumbers(List<Double> values) {
+        List<String> formatted = new ArrayList<>();
+        for (double value : values) formatted.add(formatNumber(value));
+        return "[" + String.join(", ", formatted) + "]";
+    }
+
+    private static String json(Curve curve, Histogram latencies) {
+        List<String> points = new ArrayList<>();
+        for (double quantile : QUANTILES) {
+            double micros = latencies.quantile(quantile) / 1e3;
+            points.add("[" + formatNumber(quantile) + ", " + formatNumber(micros) + "]");
+        }
+        return String.format(
+                Locale.ROOT,
+                "    {\"title\": %s, \"setup\": %s, \"server\": %s, \"share_us\": [%s]}",
+                JsonWriter.quote(curve.title),
+                JsonWriter.quote(curve.setup),
+                JsonWriter.quote(curve.server),
+                String.join(", ", points));
+    }
+
+    private static String json(ResultFile.TimeSeries series) {
+        List<String> samples =
+                series.samples().stream()
+                        .map(sample ->
+                                formatNumbers(
+                                        List.of(
+                                                (double) sample.second(),
+                                                sample.p50Micros(),
+                                                sample.p99Micros())))
+                        .toList();
+        return String.format(
+                "    {\"setup\": %s, \"server\": %s, \"second_p50_p99_us\": [%s]}",
+                JsonWriter.quote(series.setup()),
+                JsonWriter.quote(series.server()),
+                String.join(", ", samples));
+    }
+
+    /** Round by round; empty with one server, or when one of them divides by nothing. */
+    private List<Double> ratios(Map<String, List<Double>> values) {
+        if (servers.size() < 2) return List.of();
+        List<Double> first = values.getOrDefault(servers.get(0), List.of());
+        List<Double> second = values.getOrDefault(servers.get(1), List.of());
+        List<Double> ratios = new ArrayList<>();
+        for (int i = 0; i < Math.min(first.size(), second.size()); i++) {
+            if (second.get(i) != 0) ratios.add(first.get(i) / second.get(i));
+        }
+        return ratios;
+    }
+
+    static double median(List<Double> values) {
+        List<Double> sorted = values.stream().sorted().toList();
+        int middle = sorted.size() / 2;
+        if (sorted.size() % 2 == 1) return sorted.get(middle);
+        return (sorted.get(middle - 1) + sorted.get(middle)) / 2;
+    }
+
+    private static String formatMedianAndRange(List<Double> values, int decimals) {
+        if (values.isEmpty()) return "-";
+        String number = "%." + decimals + "f";
+        return String.format(
+                Locale.ROOT,
+                number + " (" + number + " .. " + number + ")",
+                median(values),
+                Collections.min(values),
+                Collections.max(values));
+    }
+}

@@ -1,0 +1,76 @@
+package io.quorate.benchmarks.scenario;
+
+import io.quorate.benchmarks.config.BenchmarkOptions;
+import io.quorate.benchmarks.process.BusyLoops;
+import io.quorate.benchmarks.report.ProgressDisplay;
+import io.quorate.benchmarks.report.Report;
+
+import java.io.IOException;
+
+/** Measures the servers in turn, round after round, so that what changes in time meets all. */
+public final class BenchmarkRunner {
+    /** One server in one round, in processes of its own. */
+    @FunctionalInterface
+    public interface Scenario {
+        void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+                throws IOException;
+    }
+
+    private BenchmarkRunner() {}
+
+    public static Report run(BenchmarkOptions options, Scenario scenario, ProgressDisplay progress)
+            throws IOException {
+        Report report = new Report(options.serverNames());
+        long start = System.nanoTime();
+        for (int i = 0; i < options.rounds(); i++) {
+            if (i > 0 && !fitsInBudget(i, System.nanoTime() - start, options)) {
+                int skippedRounds = options.rounds() - i;
+                progress.skip(
+                        skippedRounds * options.servers().size() * options.estimatedRoundSeconds());
+                break;
+            }
+            for (BenchmarkOptions.Server server : options.serversInRound(i)) {
+                String text =
+                        String.format(
+                                "%s, round %d of %d, %s",
+                                options.mode().command(), i + 1, options.rounds(), server.name());
+                progress.startStep(options.estimatedRoundSeconds(), text);
+                try (var _ = new BusyLoops(options.busyLoops())) {
+                    scenario.measure(options, server, report);
+                }
+            }
+        }
+        return report;
+    }
+
+    /** Whether one more round as long as the mean of those before fits into the budget. */
+    private static boolean fitsInBudget(int rounds, long nanos, BenchmarkOptions options) {
+        return options.budget()
+                .map(budget -> nanos + nanos / rounds <= budget.toNanos())
+                .orElse(true);
+    }
+
+    /** What is started for each command. */
+    public static Scenario scenarioFor(BenchmarkOptions.Mode mode) {
+        return switch (mode) {
+            case LOAD, JSON -> LoadScenarios::measure;
+            case STEADY -> SteadyLoadScenarios::afterStartup;
+            case RESTART -> SteadyLoadScenarios::rollingRestart;
+            case GAP -> SteadyLoadScenarios::duringMaintenance;
+            case IDLE -> SteadyLoadScenarios::idle;
+            case FSYNCS -> LoadScenarios::fsyncs;
+            case WATCH -> LoadScenarios::watch;
+            case PROXY -> ProxyScenario::measure;
+            case KEEPALIVE -> LoadScenarios::keepAlive;
+            case V2 -> LoadScenarios::v2;
+            case NEIGHBOUR -> NoisyNeighbourScenario::measure;
+            case SNAPSHOT -> SnapshotScenario::measure;
+            case START, MEMORY -> StartupScenario::measure;
+            case FAILOVER -> FailoverScenario::measure;
+            case CATCH_UP -> CatchUpScenario::measure;
+            case COMPACTION -> MaintenanceScenario.COMPACTION;
+            case DEFRAGMENTATION -> MaintenanceScenario.DEFRAGMENTATION;
+            case DISK_STALL -> DiskStallScenario::measure;
+        };
+    }
+}

@@ -1,0 +1,101 @@
+package io.quorate.benchmarks.scenario;
+
+import io.quorate.benchmarks.client.GrpcConnections;
+import io.quorate.benchmarks.client.LoadProfile;
+import io.quorate.benchmarks.client.Rpcs;
+import io.quorate.benchmarks.config.BenchmarkOptions;
+import io.quorate.benchmarks.process.ServerCluster;
+import io.quorate.benchmarks.report.Report;
+import io.quorate.benchmarks.timing.Histogram;
+import io.quorate.benchmarks.workload.UnaryLoadGenerator;
+import io.quorate.benchmarks.workload.Workload;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Linearizable reads, and puts beside them, while the disk stalls: a tracer holds every so many-th
+ * fsync and fdatasync of each of the server's threads for a second. That the puts were stalled
+ * shows that there were such seconds.
+ */
+final class DiskStallScenario {
+    private static final int WRITER_CLIENTS = 4;
+    private static final int STALL_EVERY_NTH_SYNC = 100;
+    private static final int STALL_MICROS = 1_000_000;
+
+    private DiskStallScenario() {}
+
+    static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+            throws IOException {
+        LoadProfile profile = options.profile();
+        try (ServerCluster cluster = new ServerCluster(options, server, straceCommand(), 1, 1);
+                GrpcConnections readers = cluster.connect(options, profile.connections());
+                GrpcConnections writers = cluster.connect(options, 1)) {
+            Rpcs.populate(readers, profile, profile.keys());
+            LoadProfile writerProfile = profile.withClients(WRITER_CLIENTS);
+            UnaryLoadGenerator puts =
+                    new UnaryLoadGenerator(
+                            Workload.Kind.PUT.create(writerProfile),
+                            "put",
+                            writerProfile,
+                            writers,
+                            0);
+            UnaryLoadGenerator reads =
+                    new UnaryLoadGenerator(
+                            Workload.Kind.RANGE.create(profile), "range", profile, readers, 0);
+            Measurement.runFor(reads, options.warmUp());
+            puts.startMeasuring();
+            Measurement measurement =
+                    Measurement.take(reads, Duration.ZERO, options.duration(), cluster);
+            Histogram putLatencies = puts.stopMeasuring();
+            long gap = reads.longestGapNanos();
+            puts.drain();
+            String name = server.name();
+            report.add(
+                    name,
+                    "range, the disk stalls",
+                    profile.title(),
+                    Report.Metric.PER_SECOND,
+                    measurement.perSecond());
+            report.addLatencies(
+                    name, "range, the disk stalls", profile.title(), measurement.latencies());
+            report.add(
+                    name, "range, the disk stalls", profile.title(), Report.Metric.GAP, gap / 1e6);
+            report.addLatencies(name, "put, the disk stalls", writerProfile.title(), putLatencies);
+            if (putLatencies.max() < STALL_MICROS * 1_000L) {
+                throw new IOException("no put of " + name + " was stalled; try --duration 30");
+            }
+        }
+    }
+
+    /** Runs the server so that only the two calls are trapped; all others cost what they do. */
+    private static List<String> straceCommand() throws IOException {
+        requireStrace();
+        String syncs = "fsync,fdatasync";
+        String inject = "inject=" + syncs + ":delay_enter=" + STALL_MICROS;
+        return List.of(
+                "strace",
+                "-D", // The server stays the child of this process, the tracer is a grandchild.
+                "-f",
+                "--seccomp-bpf",
+                "-qq",
+                "-o",
+                "/dev/null",
+                "-e",
+                "trace=" + syncs,
+                "-e",
+                inject + ":when=" + STALL_EVERY_NTH_SYNC + "+" + STALL_EVERY_NTH_SYNC);
+    }
+
+    private static void requireStrace() throws IOException {
+        try {
+            if (new ProcessBuilder("strace", "-V").start().waitFor() == 0) return;
+        } catch (InterruptedException e) {
+            throw new IOException(e);
+        } catch (IOException e) {
+            throw new IOException("disk-stall needs strace 5.3 or newer on the PATH", e);
+        }
+        throw new IOException("disk-stall needs strace 5.3 or newer: strace -V failed");
+    }
+}

@@ -1,0 +1,106 @@
+package io.quorate.benchmarks.scenario;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.Channel;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.benchmarks.client.GrpcConnections;
+import io.quorate.benchmarks.client.LoadProfile;
+import io.quorate.benchmarks.client.Rpcs;
+import io.quorate.benchmarks.config.BenchmarkOptions;
+import io.quorate.benchmarks.process.ServerCluster;
+import io.quorate.benchmarks.report.Report;
+import io.quorate.benchmarks.timing.Sleep;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * How long clients of the other members are without a leader when its process is killed: from the
+ * kill to the first acknowledged put, and to the first linearizable read, of those that were sent
+ * after the process was gone. One of each is sent to each member every ten milliseconds; calls that
+ * fail meanwhile do not matter.
+ */
+final class FailoverScenario {
+    private static final ByteString KEY = ByteString.copyFromUtf8("failover");
+    private static final byte[] PUT =
+            PutRequest.newBuilder().setKey(KEY).setValue(KEY).build().toByteArray();
+    private static final byte[] RANGE = RangeRequest.newBuilder().setKey(KEY).build().toByteArray();
+    private static final long PROBE_INTERVAL_MILLIS = 10;
+    private static final int TIMEOUT_SECONDS = 60;
+
+    private FailoverScenario() {}
+
+    static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+            throws IOException {
+        String title = LoadProfile.pluralize(options.members(), "member");
+        try (ServerCluster cluster = new ServerCluster(options, server)) {
+            for (int kill = 0; kill < options.kills(); kill++) {
+                int leader = cluster.awaitLeader();
+                // Everybody knows the leader, and the member of the round before has caught up.
+                Sleep.millis(options.warmUp().toMillis());
+                Outage outage = killLeader(cluster, leader, options.members());
+                report.add(
+                        server.name(),
+                        "failover, first put",
+                        title,
+                        Report.Metric.MILLIS,
+                        outage.putNanos / 1e6);
+                report.add(
+                        server.name(),
+                        "failover, first read",
+                        title,
+                        Report.Metric.MILLIS,
+                        outage.readNanos / 1e6);
+                cluster.restart(leader);
+            }
+        }
+    }
+
+    /** From the kill to the first answers. */
+    private record Outage(long putNanos, long readNanos) {}
+
+    private static Outage killLeader(ServerCluster cluster, int leader, int members)
+            throws IOException {
+        List<Integer> ports = new ArrayList<>();
+        for (int i = 0; i < members; i++) {
+            if (i != leader) ports.add(cluster.member(i).clientPort());
+        }
+        try (GrpcConnections survivors = new GrpcConnections(ports, ports.size())) {
+            for (int i = 0; i < ports.size(); i++) {
+                Rpcs.call(survivors.channelFor(i), Rpcs.PUT, PUT);
+            }
+            long start = System.nanoTime();
+            cluster.process(leader).kill();
+            CompletableFuture<Long> put = new CompletableFuture<>();
+            CompletableFuture<Long> read = new CompletableFuture<>();
+            for (long probe = 0; !put.isDone() || !read.isDone(); probe++) {
+                if (probe * PROBE_INTERVAL_MILLIS > TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS)) {
+                    throw new IOException("no leader for " + TIMEOUT_SECONDS + " s");
+                }
+                for (int i = 0; i < ports.size(); i++) {
+                    probe(survivors.channelFor(i), start, put, read);
+                }
+                Sleep.millis(PROBE_INTERVAL_MILLIS);
+            }
+            return new Outage(put.join(), read.join());
+        }
+    }
+
+    private static void probe(
+            Channel channel,
+            long start,
+            CompletableFuture<Long> put,
+            CompletableFuture<Long> read) {
+        Consumer<CompletableFuture<Long>> recordElapsed =
+                result -> result.complete(System.nanoTime() - start);
+        Rpcs.callAsync(channel, Rpcs.PUT, PUT).thenAccept(response -> recordElapsed.accept(put));
+        Rpcs.callAsync(channel, Rpcs.RANGE, RANGE)
+                .thenAccept(response -> recordElapsed.accept(read));
+    }
+}

@@ -1,0 +1,105 @@
+package io.quorate.benchmarks.scenario;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.benchmarks.client.GrpcConnections;
+import io.quorate.benchmarks.client.LoadProfile;
+import io.quorate.benchmarks.config.BenchmarkOptions;
+import io.quorate.benchmarks.process.ServerCluster;
+import io.quorate.benchmarks.report.Report;
+import io.quorate.benchmarks.timing.Histogram;
+import io.quorate.benchmarks.workload.PrecomputedWorkload;
+import io.quorate.benchmarks.workload.UnaryLoadGenerator;
+import io.quorate.benchmarks.workload.Workload;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Puts of some clients by themselves, and beside a neighbour that sends ten times what it may. The
+ * limit is given as a variable, for which a server without limits has a warning alone.
+ */
+final class NoisyNeighbourScenario {
+    private static final String PREFIX = "/neighbour/";
+    private static final int RATE_LIMIT = 1_000;
+    private static final int OVERLOAD_FACTOR = 10;
+    private static final int NEIGHBOUR_CLIENTS = 200;
+    private static final int WINDOWS = 5;
+    private static final List<String> RATE_LIMIT_COMMAND_PREFIX =
+            List.of("env", "ETCD_LIMITS=prefix:" + PREFIX + " calls=" + RATE_LIMIT);
+
+    private NoisyNeighbourScenario() {}
+
+    /** Short windows in turn, so that what else the machine does meets both. */
+    static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+            throws IOException {
+        LoadProfile profile = options.profile();
+        try (ServerCluster cluster =
+                        new ServerCluster(
+                                options,
+                                server,
+                                RATE_LIMIT_COMMAND_PREFIX,
+                                options.members(),
+                                options.members());
+                GrpcConnections connections = cluster.connect(options, profile.connections());
+                GrpcConnections neighbourConnections =
+                        cluster.connect(options, profile.connections())) {
+            measurePuts(profile, connections, options.warmUp());
+            Histogram withoutNeighbour = new Histogram();
+            Histogram withNeighbour = new Histogram();
+            for (int window = 0; window < WINDOWS; window++) {
+                withoutNeighbour.add(measurePuts(profile, connections, options.duration()));
+                UnaryLoadGenerator neighbour = startNeighbour(profile, neighbourConnections);
+                withNeighbour.add(measurePuts(profile, connections, options.duration()));
+                neighbour.stopMeasuring();
+                neighbour.drain();
+            }
+            double seconds = WINDOWS * options.duration().toSeconds();
+            String name = server.name();
+            for (var entry :
+                    Map.of("without", withoutNeighbour, "beside", withNeighbour).entrySet()) {
+                String title = "put " + entry.getKey() + " a neighbour";
+                double rate = entry.getValue().count() / seconds;
+                report.add(name, title, profile.title(), Report.Metric.PER_SECOND, rate);
+                report.addLatencies(name, title, profile.title(), entry.getValue());
+            }
+            double relativeThroughput = withNeighbour.count() / (double) withoutNeighbour.count();
+            report.add(
+                    name,
+                    "put beside a neighbour",
+                    profile.title(),
+                    Report.Metric.RELATIVE_THROUGHPUT,
+                    relativeThroughput);
+        }
+    }
+
+    private static Histogram measurePuts(
+            LoadProfile profile, GrpcConnections connections, Duration duration)
+            throws IOException {
+        UnaryLoadGenerator puts =
+                new UnaryLoadGenerator(
+                        Workload.Kind.PUT.create(profile), "put", profile, connections, 0);
+        puts.startMeasuring();
+        Measurement.runFor(puts, duration);
+        Histogram latencies = puts.stopMeasuring();
+        puts.drain();
+        return latencies;
+    }
+
+    private static UnaryLoadGenerator startNeighbour(
+            LoadProfile profile, GrpcConnections connections) {
+        LoadProfile noisy =
+                new LoadProfile(
+                        profile.connections(),
+                        NEIGHBOUR_CLIENTS,
+                        profile.keyBytes(),
+                        profile.valueBytes(),
+                        profile.keys(),
+                        OVERLOAD_FACTOR * RATE_LIMIT,
+                        profile.members());
+        Workload workload = PrecomputedWorkload.put(noisy, ByteString.copyFromUtf8(PREFIX));
+        return new UnaryLoadGenerator(workload, "neighbour", noisy, connections, 0);
+    }
+}

@@ -1,0 +1,93 @@
+package io.quorate.benchmarks.scenario;
+
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.SnapshotRequest;
+import io.quorate.benchmarks.client.GrpcConnections;
+import io.quorate.benchmarks.client.LoadProfile;
+import io.quorate.benchmarks.client.Rpcs;
+import io.quorate.benchmarks.config.BenchmarkOptions;
+import io.quorate.benchmarks.process.ServerCluster;
+import io.quorate.benchmarks.report.Report;
+
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+
+/** How fast a member streams its whole database to a client, once and again. */
+final class SnapshotScenario {
+    private SnapshotScenario() {}
+
+    static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+            throws IOException {
+        LoadProfile profile = options.profile();
+        String title = LoadProfile.pluralize(profile.keys(), "key");
+        try (ServerCluster cluster = new ServerCluster(options, server);
+                GrpcConnections connections = cluster.connect(options, profile.connections())) {
+            Rpcs.populate(connections, profile, profile.keys());
+            download(connections);
+            long cpu = cluster.cpuNanos();
+            long start = System.nanoTime();
+            long deadline = start + options.duration().toNanos();
+            long bytes = 0;
+            long snapshots = 0;
+            do {
+                bytes += download(connections);
+                snapshots++;
+            } while (System.nanoTime() - deadline < 0);
+            double seconds = (System.nanoTime() - start) / 1e9;
+            cpu = cluster.cpuNanos() - cpu;
+            report.add(
+                    server.name(),
+                    "snapshot",
+                    title,
+                    Report.Metric.MEBIBYTES_PER_SECOND,
+                    bytes / 1048576.0 / seconds);
+            report.add(
+                    server.name(),
+                    "snapshot",
+                    title,
+                    Report.Metric.MILLIS,
+                    seconds * 1e3 / snapshots);
+            report.add(server.name(), "snapshot", title, Report.Metric.CPU, cpu / 1e3 / snapshots);
+            report.add(
+                    server.name(),
+                    "snapshot",
+                    title,
+                    Report.Metric.RSS,
+                    cluster.residentBytes() / 1048576.0);
+        }
+    }
+
+    /** Bytes of one snapshot, with its checksum and the framing of its parts. */
+    static long download(GrpcConnections connections) {
+        CompletableFuture<Long> size = new CompletableFuture<>();
+        ClientCalls.asyncServerStreamingCall(
+                connections
+                        .channelFor(0)
+                        .newCall(
+                                GrpcConnections.serverStream(
+                                        MaintenanceGrpc.getSnapshotMethod().getFullMethodName()),
+                                GrpcConnections.ON_READER_THREAD),
+                SnapshotRequest.getDefaultInstance().toByteArray(),
+                new StreamObserver<>() {
+                    private long bytes;
+
+                    @Override
+                    public void onNext(byte[] chunk) {
+                        bytes += chunk.length;
+                    }
+
+                    @Override
+                    public void onError(Throwable cause) {
+                        size.completeExceptionally(cause);
+                    }
+
+                    @Override
+                    public void onCompleted() {
+                        size.complete(bytes);
+                    }
+                });
+        return size.join();
+    }
+}

@@ -1,0 +1,138 @@
+package io.quorate.benchmarks.scenario;
+
+import io.grpc.CallOptions;
+import io.grpc.stub.ClientCalls;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.benchmarks.client.GrpcConnections;
+import io.quorate.benchmarks.client.LoadProfile;
+import io.quorate.benchmarks.client.Rpcs;
+import io.quorate.benchmarks.config.BenchmarkOptions;
+import io.quorate.benchmarks.process.ServerProcess;
+import io.quorate.benchmarks.report.Report;
+import io.quorate.benchmarks.timing.Sleep;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * Measures the time from exec to the first answered linearizable Range, and the memory of a server
+ * that nobody asks anything: on an empty folder, again on the data left there, and with keys.
+ */
+final class StartupScenario {
+    private static final long POLL_MICROS = 500;
+    private static final int FILL_CONNECTIONS = 4;
+
+    private final BenchmarkOptions options;
+    private final BenchmarkOptions.Server server;
+    private final Report report;
+    private final ServerProcess.Member member = ServerProcess.Member.allocate(1).getFirst();
+    private final Path directory;
+
+    private StartupScenario(
+            BenchmarkOptions options,
+            BenchmarkOptions.Server server,
+            Report report,
+            Path directory) {
+        this.options = options;
+        this.server = server;
+        this.report = report;
+        this.directory = directory;
+    }
+
+    static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+            throws IOException {
+        if (!report.hasResultsFor(server.name())) {
+            // Warms up this tool and the file cache, and is not kept.
+            Report discarded = new Report(options.serverNames());
+            withTempDirectory(
+                    options,
+                    directory ->
+                            new StartupScenario(options, server, discarded, directory)
+                                    .measureStarts(false));
+        }
+        withTempDirectory(
+                options,
+                directory ->
+                        new StartupScenario(options, server, report, directory)
+                                .measureStarts(true));
+    }
+
+    private interface DirectoryTask {
+        void run(Path directory) throws IOException;
+    }
+
+    private static void withTempDirectory(BenchmarkOptions options, DirectoryTask task)
+            throws IOException {
+        Path directory = Files.createTempDirectory(options.directory(), "benchmark-");
+        try {
+            task.run(directory);
+        } finally {
+            ServerProcess.deleteRecursively(directory);
+        }
+    }
+
+    private void measureStarts(boolean fullRun) throws IOException {
+        int keys = options.profile().keys();
+        measureStart("start", "empty", fullRun ? 1 : 0, 0);
+        measureStart("restart", "empty", 0, keys);
+        if (keys > 0 && fullRun) measureStart("restart", LoadProfile.pluralize(keys, "key"), 1, 0);
+    }
+
+    /**
+     * @param idleSamples how often memory is read after a time without calls
+     * @param keys put before the process ends
+     */
+    private void measureStart(String title, String setup, int idleSamples, int keys)
+            throws IOException {
+        try (ServerProcess process =
+                new ServerProcess(server, options.serverFlags(), member, directory)) {
+            awaitListener(process);
+            process.awaitReady();
+            try (GrpcConnections connections = new GrpcConnections(process.clientPort(), 1)) {
+                range(connections);
+            }
+            double millis = (System.nanoTime() - process.startedNanos()) / 1e6;
+            double cpuMillis = process.cpuNanos() / 1e6;
+            report.add(server.name(), title, setup, Report.Metric.FIRST_RESPONSE, millis);
+            report.add(server.name(), title, setup, Report.Metric.CPU_MILLIS, cpuMillis);
+            if (idleSamples > 0) measureIdleMemory("idle after the " + title, setup, process);
+            if (keys == 0) return;
+            try (GrpcConnections connections =
+                    new GrpcConnections(process.clientPort(), FILL_CONNECTIONS)) {
+                Rpcs.populate(connections, options.profile(), keys);
+            }
+            measureIdleMemory("idle after the puts", LoadProfile.pluralize(keys, "key"), process);
+        }
+    }
+
+    private void measureIdleMemory(String title, String setup, ServerProcess process)
+            throws IOException {
+        Sleep.millis(options.idle().toMillis());
+        double mebibytes = process.residentBytes() / 1048576.0;
+        report.add(server.name(), title, setup, Report.Metric.RSS, mebibytes);
+    }
+
+    private static void awaitListener(ServerProcess process) throws IOException {
+        while (process.isAlive()) {
+            try {
+                new Socket(InetAddress.getLoopbackAddress(), process.clientPort()).close();
+                return;
+            } catch (ConnectException notListeningYet) {
+                Sleep.until(System.nanoTime() + POLL_MICROS * 1_000);
+            }
+        }
+    }
+
+    private void range(GrpcConnections connections) {
+        byte[] request =
+                RangeRequest.newBuilder().setKey(options.profile().key(0)).build().toByteArray();
+        byte[] response =
+                ClientCalls.blockingUnaryCall(
+                        connections.channelFor(0), Rpcs.RANGE, CallOptions.DEFAULT, request);
+        if (response.length == 0) throw new IllegalStateException("an answer without a header");
+    }
+}

@@ -1,0 +1,243 @@
+package io.quorate.benchmarks.storage;
+
+import io.quorate.benchmarks.config.StorageOptions;
+import io.quorate.benchmarks.process.ServerProcess;
+import io.quorate.benchmarks.report.StorageResults;
+import io.quorate.benchmarks.timing.Histogram;
+import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.RaftLog;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A Raft log alone, beside the least that the machine needs for the same bytes: pwrite and
+ * fdatasync in C, into zeros. Both take turns in every round, as the disk's speed changes by the
+ * minute.
+ */
+public final class RaftLogBenchmark {
+    private static final int[] BATCH_SIZES = {1, 10, 100};
+
+    /** Appends under way at any time, and the entries of each; the raft loop appends batches. */
+    private static final int[][] GROUP_COMMIT_CASES = {
+        {1, 1}, {10, 1}, {100, 1}, {1000, 1}, {4, 25}, {4, 250}, {10, 100}
+    };
+
+    /** Few, so that both have the same disk in a round, whatever else happens on the machine. */
+    private static final int APPENDS_PER_ROUND = 200;
+
+    private static final int GROUP_COMMIT_APPENDS = 1_500;
+    private static final int RETAINED_ENTRIES = 20_000;
+
+    /** About what a record of ours has beside its payload. */
+    private static final int RECORD_OVERHEAD_BYTES = 36;
+
+    private final StorageOptions options;
+    private final StorageResults results = new StorageResults();
+    private final byte[] payload;
+
+    private RaftLogBenchmark(StorageOptions options) {
+        this.options = options;
+        payload = new byte[options.valueBytes()];
+        new Random(7).nextBytes(payload);
+    }
+
+    public static StorageResults run(StorageOptions options)
+            throws IOException, InterruptedException {
+        Path directory = Files.createTempDirectory(options.directory(), "log-");
+        try {
+            return new RaftLogBenchmark(options).measure(directory);
+        } finally {
+            ServerProcess.deleteRecursively(directory);
+        }
+    }
+
+    private StorageResults measure(Path directory) throws IOException, InterruptedException {
+        Optional<Path> baseline = compileBaseline(directory);
+        Path logDirectory = Files.createDirectory(directory.resolve("log"));
+        try (var storage =
+                BenchmarkStorageEnv.forPlugin(
+                        options.backend(), options.settings(), logDirectory)) {
+            measure(storage, directory, baseline);
+            long start = System.nanoTime();
+            RaftLog log = storage.openLog();
+            results.addMillis("open ms", start);
+            results.addMebibytes("disk MiB", BenchmarkStorageEnv.directorySize(logDirectory));
+            log.close();
+        }
+        return results;
+    }
+
+    private void measure(BenchmarkStorageEnv storage, Path directory, Optional<Path> baseline)
+            throws IOException, InterruptedException {
+        long start = System.nanoTime();
+        RaftLog log = storage.openLog();
+        log.append(entries(1, 1), new HardState(1, 0, 0)).join();
+        results.addMillis("open and first append ms", start);
+        appendSequentially(
+                log, 100, GROUP_COMMIT_APPENDS); // the compilers, and segments of full size
+        if (baseline.isPresent()) runBaseline(baseline.get(), directory, 1); // makes its file
+        for (int batch : BATCH_SIZES) {
+            List<Double> ratios = new ArrayList<>();
+            long best = Long.MAX_VALUE;
+            long bestBaseline = Long.MAX_VALUE;
+            for (int round = 0; round < options.rounds(); round++) {
+                long logNanos = appendSequentially(log, batch, APPENDS_PER_ROUND);
+                best = Math.min(best, logNanos);
+                if (baseline.isEmpty()) continue;
+                long baselineNanos = runBaseline(baseline.get(), directory, batch).quantile(0.5);
+                bestBaseline = Math.min(bestBaseline, baselineNanos);
+                ratios.add((double) baselineNanos / logNanos);
+            }
+            results.add("batch " + batch + " p50 us", best / 1e3);
+            if (ratios.isEmpty()) continue;
+            results.add("batch " + batch + " C floor p50 us", bestBaseline / 1e3);
+            results.add("batch " + batch + " floor/ours best", (double) bestBaseline / best);
+            results.add("batch " + batch + " floor/ours median", median(ratios));
+        }
+        for (int[] load : GROUP_COMMIT_CASES) {
+            measureGroupCommit(storage, log, load[0], load[1], baseline, directory);
+        }
+        log.close();
+    }
+
+    /** The median time of an append that waits for its fsync. */
+    private long appendSequentially(RaftLog log, int batch, int count) {
+        Histogram latencies = new Histogram();
+        for (int i = 0; i < count; i++) {
+            List<LogEntry> entries = entries(log.lastIndex() + 1, batch);
+            long sent = System.nanoTime();
+            log.append(entries, null).join();
+            latencies.record(System.nanoTime() - sent);
+            compactIfLarge(log);
+        }
+        return latencies.quantile(0.5);
+    }
+
+    /**
+     * So many proposals under way at any time, each an append of its own: what group commit makes
+     * of it. A force of ours, with all that lies between two of them, stands beside pwrite and
+     * fdatasync of as many bytes in C.
+     */
+    private void measureGroupCommit(
+            BenchmarkStorageEnv storage,
+            RaftLog log,
+            int proposers,
+            int batch,
+            Optional<Path> baseline,
+            Path directory)
+            throws IOException, InterruptedException {
+        List<Double> rates = new ArrayList<>();
+        List<Double> entriesPerSync = new ArrayList<>();
+        List<Double> ioFractions = new ArrayList<>();
+        List<Double> ratios = new ArrayList<>();
+        int appends = GROUP_COMMIT_APPENDS * Math.min(proposers, 40) / batch + 200;
+        int count = appends * batch;
+        for (int round = 0; round < options.rounds(); round++) {
+            // Made before: on two cores the log would pay for the garbage of its caller.
+            List<List<LogEntry>> batches = batches(log.lastIndex() + 1, appends, batch);
+            long syncsBefore = storage.logSyncs();
+            long nanosBefore = storage.logNanos();
+            long start = System.nanoTime();
+            propose(log, proposers, batches);
+            double nanos = System.nanoTime() - start;
+            double syncs = storage.logSyncs() - syncsBefore;
+            rates.add(count / nanos * 1e9);
+            entriesPerSync.add(count / syncs);
+            ioFractions.add((storage.logNanos() - nanosBefore) / nanos);
+            if (baseline.isEmpty()) continue;
+            double baselineNanos =
+                    runBaseline(baseline.get(), directory, (int) Math.round(count / syncs)).mean();
+            ratios.add(baselineNanos / (nanos / syncs));
+        }
+        String name = proposers + " x " + batch;
+        results.add(name + " entries/s", median(rates));
+        results.add(name + " entries a force", median(entriesPerSync));
+        results.add(name + " share of time in write and fsync", median(ioFractions));
+        if (!ratios.isEmpty()) results.add(name + " floor/ours", median(ratios));
+    }
+
+    private List<List<LogEntry>> batches(long from, int appends, int batch) {
+        List<List<LogEntry>> batches = new ArrayList<>(appends);
+        for (int i = 0; i < appends; i++) {
+            batches.add(List.copyOf(entries(from + (long) i * batch, batch)));
+        }
+        return batches;
+    }
+
+    private void propose(RaftLog log, int proposers, List<List<LogEntry>> batches) {
+        Queue<CompletableFuture<Void>> inFlight = new ArrayDeque<>(proposers);
+        int sent = 0;
+        for (List<LogEntry> entries : batches) {
+            if (inFlight.size() == proposers) inFlight.remove().join();
+            inFlight.add(log.append(entries, null));
+            if (sent++ % 64 == 0) compactIfLarge(log);
+        }
+        inFlight.forEach(CompletableFuture::join);
+    }
+
+    private static double median(List<Double> values) {
+        return values.stream().sorted().skip(values.size() / 2).findFirst().orElseThrow();
+    }
+
+    private static void compactIfLarge(RaftLog log) {
+        long durable = log.durableIndex();
+        if (durable - log.baseIndex() < 2 * RETAINED_ENTRIES) return;
+        log.append(List.of(), new HardState(1, 0, durable)).join();
+        log.compact(durable - RETAINED_ENTRIES);
+    }
+
+    private List<LogEntry> entries(long from, int count) {
+        List<LogEntry> entries = new ArrayList<>(count);
+        for (long i = from; i < from + count; i++) entries.add(new LogEntry(i, 1, 0, payload));
+        return entries;
+    }
+
+    private static Optional<Path> compileBaseline(Path directory)
+            throws IOException, InterruptedException {
+        Path source = directory.resolve("fdatasync_floor.c");
+        try (var resource = RaftLogBenchmark.class.getResourceAsStream("fdatasync_floor.c")) {
+            Files.copy(resource, source);
+        }
+        Path executable = directory.resolve("fdatasync_floor");
+        try {
+            Process compiler =
+                    new ProcessBuilder("cc", "-O2", "-o", executable.toString(), source.toString())
+                            .inheritIO()
+                            .start();
+            if (compiler.waitFor() == 0) return Optional.of(executable);
+        } catch (IOException e) {
+            System.err.println("no C compiler (" + e.getMessage() + "): without the floor");
+        }
+        return Optional.empty();
+    }
+
+    private Histogram runBaseline(Path executable, Path directory, int batch)
+            throws IOException, InterruptedException {
+        int bytes = batch * (options.valueBytes() + RECORD_OVERHEAD_BYTES);
+        Process process =
+                new ProcessBuilder(
+                                executable.toString(),
+                                directory.resolve("floor").toString(),
+                                Integer.toString(bytes),
+                                Integer.toString(APPENDS_PER_ROUND))
+                        .redirectError(ProcessBuilder.Redirect.INHERIT)
+                        .start();
+        Histogram latencies = new Histogram();
+        try (var lines = process.inputReader(StandardCharsets.US_ASCII)) {
+            lines.lines().forEach(line -> latencies.record(Long.parseLong(line)));
+        }
+        if (process.waitFor() != 0) throw new IOException("the C floor failed");
+        return latencies;
+    }
+}

@@ -1,0 +1,261 @@
+package io.quorate.benchmarks.storage;
+
+import io.quorate.benchmarks.config.StorageOptions;
+import io.quorate.benchmarks.process.ServerProcess;
+import io.quorate.benchmarks.report.StorageResults;
+import io.quorate.benchmarks.timing.Histogram;
+import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StateStore.Durability;
+import io.quorate.spi.storage.WriteBatch;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Random;
+import java.util.SplittableRandom;
+
+/**
+ * A state store alone, with what a multi-version store does to it: keys are revisions of 17 bytes
+ * that only grow, values do not compress, a commit has many rows, every tenth is forced; then a
+ * compaction removes nine rows of ten, while others are read and written.
+ */
+public final class StateStoreBenchmark {
+    private static final Keyspace KEYSPACE = new Keyspace(0, "key");
+    private static final int COMMITS_PER_SYNC = 10;
+    private static final int RANGE_RECORDS = 1_000;
+    private static final long READ_NANOS = 10_000_000_000L;
+    private static final int RETAIN_ONE_IN = 10; // one row of so many survives the compaction
+
+    private final StorageOptions options;
+    private final StorageResults results = new StorageResults();
+    private final SplittableRandom random = new SplittableRandom(7);
+    private final byte[] value;
+    private long applied;
+    private int commits;
+
+    private StateStoreBenchmark(StorageOptions options) {
+        this.options = options;
+        value = new byte[options.valueBytes() + 8];
+        new Random(7).nextBytes(value);
+    }
+
+    public static StorageResults run(StorageOptions options) throws IOException {
+        Path directory = Files.createTempDirectory(options.directory(), "state-");
+        try {
+            return new StateStoreBenchmark(options).measure(directory);
+        } finally {
+            ServerProcess.deleteRecursively(directory);
+        }
+    }
+
+    private StorageResults measure(Path directory) {
+        try (var storage =
+                BenchmarkStorageEnv.forPlugin(options.backend(), options.settings(), directory)) {
+            measure(storage, directory);
+        }
+        return results;
+    }
+
+    private void measure(BenchmarkStorageEnv storage, Path directory) {
+        StateStore store = storage.openState();
+        populate(store);
+        results.addMebibytes("disk after put MiB", BenchmarkStorageEnv.directorySize(directory));
+        results.addMebibytes("heap MiB", heapBytes());
+        measureGets(store, "random get");
+        measureRanges(store);
+        store.close();
+
+        long start = System.nanoTime();
+        store = storage.openState();
+        results.addMillis("open ms", start);
+        start = System.nanoTime();
+        long records = scan(store, true);
+        results.addRate("full scan rows/s", records, start);
+        start = System.nanoTime();
+        results.addRate("keys-only scan rows/s", scan(store, false), start);
+
+        measureCompaction(store);
+        results.addMebibytes(
+                "disk after compaction MiB", BenchmarkStorageEnv.directorySize(directory));
+        start = System.nanoTime();
+        store.defragment();
+        results.addMillis("defragment ms", start);
+        results.addMebibytes(
+                "disk after defragment MiB", BenchmarkStorageEnv.directorySize(directory));
+        results.addMebibytes("in use MiB", store.sizeInUse());
+        store.close();
+        start = System.nanoTime();
+        store = storage.openState();
+        results.addMillis("open after defragment ms", start);
+        store.close();
+    }
+
+    private void populate(StateStore store) {
+        long start = System.nanoTime();
+        Histogram latencies = new Histogram();
+        for (int key = 0; key < options.keys(); key += options.batch()) {
+            WriteBatch batch = new WriteBatch();
+            int end = Math.min(options.keys(), key + options.batch());
+            for (int i = key; i < end; i++) batch.put(KEYSPACE, key(i), value(i));
+            long sent = System.nanoTime();
+            commit(store, batch);
+            latencies.record(System.nanoTime() - sent);
+        }
+        store.commit(new WriteBatch(), new LogPosition(applied, 1), Durability.SYNC).join();
+        results.addRate("put rows/s", options.keys(), start);
+        results.addMicros("put commit", latencies);
+    }
+
+    private void commit(StateStore store, WriteBatch batch) {
+        boolean sync = ++commits % COMMITS_PER_SYNC == 0;
+        var done =
+                store.commit(
+                        batch,
+                        new LogPosition(++applied, 1),
+                        sync ? Durability.SYNC : Durability.LAZY);
+        if (sync) done.join();
+    }
+
+    private void measureGets(StateStore store, String name) {
+        Histogram latencies = new Histogram();
+        long start = System.nanoTime();
+        try (ReadView view = store.view()) {
+            while (System.nanoTime() - start < READ_NANOS) {
+                int i = random.nextInt(options.keys());
+                long sent = System.nanoTime();
+                verifyValue(i, view.get(KEYSPACE, key(i)));
+                latencies.record(System.nanoTime() - sent);
+            }
+        }
+        results.addRate(name + "/s", latencies.count(), start);
+        results.addMicros(name, latencies);
+    }
+
+    private void verifyValue(int i, byte[] actual) {
+        if (actual == null || ByteBuffer.wrap(actual).getLong() != i) {
+            throw new AssertionError("row " + i + " is not what was put");
+        }
+    }
+
+    private void measureRanges(StateStore store) {
+        long start = System.nanoTime();
+        long records = 0;
+        try (ReadView view = store.view()) {
+            while (System.nanoTime() - start < READ_NANOS / 2) {
+                int from = random.nextInt(Math.max(1, options.keys() - RANGE_RECORDS));
+                try (Cursor cursor =
+                        view.cursor(KEYSPACE, key(from), key(from + RANGE_RECORDS), false)) {
+                    for (int i = from; cursor.next(); i++, records++) {
+                        verifyValue(i, cursor.value());
+                    }
+                }
+            }
+        }
+        results.addRate("range rows/s", records, start);
+    }
+
+    private static long scan(StateStore store, boolean readValues) {
+        long records = 0;
+        long bytes = 0;
+        try (ReadView view = store.view();
+                Cursor cursor = view.cursor(KEYSPACE, null, null, false)) {
+            while (cursor.next()) {
+                records++;
+                bytes += cursor.key().length + (readValues ? cursor.value().length : 0);
+            }
+        }
+        if (bytes < records) throw new AssertionError("rows without keys");
+        return records;
+    }
+
+    /**
+     * Deletes nine rows of ten in commits that put new rows too, while a reader gets what stays.
+     */
+    private void measureCompaction(StateStore store) {
+        Reader reader = new Reader(store);
+        Thread thread = Thread.ofPlatform().start(reader);
+        Histogram latencies = new Histogram();
+        long start = System.nanoTime();
+        long deleted = 0;
+        int nextNewKey = options.keys();
+        for (int key = 0; key < options.keys(); ) {
+            WriteBatch batch = new WriteBatch();
+            for (int n = 0; n < options.batch() && key < options.keys(); key++) {
+                if (key % RETAIN_ONE_IN == 0) continue;
+                batch.delete(KEYSPACE, key(key));
+                deleted++;
+                n++;
+            }
+            for (int n = 0; n < 10; n++, nextNewKey++) {
+                batch.put(KEYSPACE, key(nextNewKey), value(nextNewKey));
+            }
+            long sent = System.nanoTime();
+            commit(store, batch);
+            latencies.record(System.nanoTime() - sent);
+        }
+        store.commit(new WriteBatch(), new LogPosition(applied, 1), Durability.SYNC).join();
+        results.addRate("compaction rows/s", deleted, start);
+        results.addMicros("commit in compaction", latencies);
+        reader.stop = true;
+        join(thread);
+        results.addRate("get in compaction/s", reader.latencies.count(), start);
+        results.addMicros("get in compaction", reader.latencies);
+    }
+
+    private static void join(Thread thread) {
+        try {
+            thread.join();
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private final class Reader implements Runnable {
+        private final StateStore store;
+        private final Histogram latencies = new Histogram();
+        private final SplittableRandom random = new SplittableRandom(8);
+        private volatile boolean stop;
+
+        Reader(StateStore store) {
+            this.store = store;
+        }
+
+        @Override
+        public void run() {
+            while (!stop) {
+                int i = random.nextInt(options.keys() / RETAIN_ONE_IN) * RETAIN_ONE_IN;
+                long sent = System.nanoTime();
+                try (ReadView view = store.view()) {
+                    verifyValue(i, view.get(KEYSPACE, key(i)));
+                }
+                latencies.record(System.nanoTime() - sent);
+            }
+        }
+    }
+
+    private static byte[] key(int i) {
+        return ByteBuffer.allocate(17).putLong(i).put((byte) '_').putLong(0).array();
+    }
+
+    private byte[] value(int i) {
+        byte[] record = new byte[options.valueBytes()];
+        System.arraycopy(value, i % 8, record, 0, record.length);
+        // Different everywhere, so that nothing compresses across rows.
+        SplittableRandom valueRandom = new SplittableRandom(i);
+        for (int offset = 8; offset + 8 <= record.length; offset += 8) {
+            ByteBuffer.wrap(record).putLong(offset, valueRandom.nextLong());
+        }
+        return ByteBuffer.wrap(record).putLong(0, i).array();
+    }
+
+    private static long heapBytes() {
+        System.gc();
+        System.gc();
+        return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+    }
+}

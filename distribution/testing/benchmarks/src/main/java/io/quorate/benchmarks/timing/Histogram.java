@@ -1,0 +1,58 @@
+package io.quorate.benchmarks.timing;
+
+/**
+ * Latencies in nanoseconds: an HdrHistogram with a precision of 1 percent, and the exact maximum.
+ * Not thread-safe; each thread records into its own histogram, and they are merged afterwards.
+ */
+public final class Histogram {
+    private static final int SIGNIFICANT_DIGITS = 2;
+
+    private final org.HdrHistogram.Histogram values =
+            new org.HdrHistogram.Histogram(SIGNIFICANT_DIGITS);
+    private long max;
+
+    /** Records a latency, which must not be negative. */
+    public void record(long nanos) {
+        values.recordValue(nanos);
+        max = Math.max(max, nanos);
+    }
+
+    public void add(Histogram other) {
+        values.add(other.values);
+        max = Math.max(max, other.max);
+    }
+
+    public long count() {
+        return values.getTotalCount();
+    }
+
+    /** Returns the number of latencies in buckets above that of the given latency. */
+    public long countAbove(long nanos) {
+        return values.getCountBetweenValues(values.nextNonEquivalentValue(nanos), max);
+    }
+
+    public long max() {
+        return max;
+    }
+
+    public long mean() {
+        return Math.round(values.getMean());
+    }
+
+    /** Returns the latency at a quantile between 0 and 1. */
+    public long quantile(double quantile) {
+        return Math.min(values.getValueAtPercentile(100 * quantile), max);
+    }
+
+    /**
+     * Returns a copy that is corrected for coordinated omission: it includes the requests that a
+     * client with a fixed interval would have sent while it was waiting for a response.
+     */
+    public Histogram corrected(long intervalNanos) {
+        if (intervalNanos < 1) throw new IllegalArgumentException("the interval must be positive");
+        Histogram corrected = new Histogram();
+        corrected.values.addWhileCorrectingForCoordinatedOmission(values, intervalNanos);
+        corrected.max = max;
+        return corrected;
+    }
+}

@@ -1,0 +1,212 @@
+package io.quorate.benchmarks.workload;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.grpc.MethodDescriptor;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.TxnResponse;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchGrpc;
+import io.quorate.api.proto.WatchRequest;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.api.proto.mvcc.Event;
+import io.quorate.benchmarks.client.ChannelPool;
+import io.quorate.benchmarks.client.GrpcConnections;
+import io.quorate.benchmarks.client.LoadProfile;
+import io.quorate.benchmarks.client.RequestLoop;
+import io.quorate.benchmarks.client.Rpcs;
+import io.quorate.benchmarks.client.StreamingCall;
+import io.quorate.benchmarks.timing.Histogram;
+
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLongArray;
+
+/**
+ * What an API server of Kubernetes asks: updates of objects as transactions that compare the
+ * modification revision and read the object when it is another one, reads of single objects, lists
+ * of a namespace page by page, and a watch of all objects.
+ *
+ * <p>Of a hundred calls 65 are updates, 33 reads and 2 lists of up to 500 objects. Each client
+ * updates objects of its own, so that nearly all updates succeed; the first of each object fails,
+ * which tells its revision. Events are counted from the sending of their update.
+ */
+final class KubernetesWorkload implements Workload {
+    private static final String PREFIX = "/registry/pods/";
+    private static final int NAMESPACES = 10;
+    private static final int PAGE_SIZE = 500;
+    private static final int UPDATE_PERCENT = 65; // percent
+    private static final int READ_PERCENT = 33; // percent
+
+    private final LoadProfile profile;
+    private final AtomicLongArray revisions;
+    private final AtomicLongArray sentNanos;
+    private final Histogram eventLatencies = new Histogram();
+    private volatile boolean measuring;
+
+    KubernetesWorkload(LoadProfile profile) {
+        this.profile = profile;
+        revisions = new AtomicLongArray(profile.keys());
+        sentNanos = new AtomicLongArray(profile.keys());
+    }
+
+    @Override
+    public void start(ChannelPool channels, CompletableFuture<Void> failed) {
+        new RequestLoop(
+                        channels,
+                        Rpcs.PUT,
+                        profile.keys(),
+                        Math.min(profile.keys(), 64),
+                        i -> put((int) i).toByteArray())
+                .run();
+        ByteString prefix = ByteString.copyFromUtf8(PREFIX);
+        StreamingCall watch =
+                new StreamingCall(
+                        channels.channelFor(0),
+                        GrpcConnections.bidiStream(WatchGrpc.getWatchMethod().getFullMethodName()),
+                        this::onWatchResponse,
+                        failed);
+        watch.send(
+                WatchRequest.newBuilder()
+                        .setCreateRequest(
+                                WatchCreateRequest.newBuilder()
+                                        .setKey(prefix)
+                                        .setRangeEnd(Rpcs.prefixEnd(prefix)))
+                        .build()
+                        .toByteArray());
+    }
+
+    private void onWatchResponse(byte[] message) {
+        if (!measuring) return;
+        long now = System.nanoTime();
+        try {
+            for (Event event : WatchResponse.parseFrom(message).getEventsList()) {
+                ByteString key = event.getKv().getKey();
+                int index =
+                        Integer.parseInt(
+                                key.substring(key.size() - profile.keyBytes()).toStringUtf8());
+                synchronized (eventLatencies) {
+                    eventLatencies.record(Math.max(0, now - sentNanos.get(index)));
+                }
+            }
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    @Override
+    public void setMeasuring(boolean measuring) {
+        this.measuring = measuring;
+    }
+
+    @Override
+    public Map<String, Histogram> details() {
+        Histogram copy = new Histogram();
+        synchronized (eventLatencies) {
+            copy.add(eventLatencies);
+        }
+        return Map.of("kubernetes events", copy);
+    }
+
+    private static ByteString namespace(int index) {
+        return ByteString.copyFromUtf8(PREFIX + "namespace-" + index + "/");
+    }
+
+    private ByteString key(int object) {
+        return namespace(object % NAMESPACES).concat(profile.key(object));
+    }
+
+    private PutRequest put(int object) {
+        return PutRequest.newBuilder().setKey(key(object)).setValue(profile.value(object)).build();
+    }
+
+    @Override
+    public RequestSource newRequestSource(int client) {
+        return new ApiServer(client);
+    }
+
+    private final class ApiServer implements RequestSource {
+        private final int client;
+        private final SplittableRandom random;
+        private MethodDescriptor<byte[], byte[]> method = Rpcs.TXN;
+        private int lastUpdatedObject;
+
+        ApiServer(int client) {
+            this.client = client;
+            random = new SplittableRandom(client);
+        }
+
+        @Override
+        public byte[] next() {
+            int roll = random.nextInt(100);
+            method = roll < UPDATE_PERCENT ? Rpcs.TXN : Rpcs.RANGE;
+            if (roll < UPDATE_PERCENT) return update();
+            if (roll < UPDATE_PERCENT + READ_PERCENT) return read(random.nextInt(profile.keys()));
+            return list(random.nextInt(NAMESPACES));
+        }
+
+        private byte[] update() {
+            int objectsPerClient = Math.max(1, profile.keys() / profile.clients());
+            lastUpdatedObject =
+                    (client + random.nextInt(objectsPerClient) * profile.clients())
+                            % profile.keys();
+            sentNanos.set(lastUpdatedObject, System.nanoTime());
+            ByteString key = key(lastUpdatedObject);
+            return TxnRequest.newBuilder()
+                    .addCompare(
+                            Compare.newBuilder()
+                                    .setKey(key)
+                                    .setTarget(Compare.CompareTarget.MOD)
+                                    .setResult(Compare.CompareResult.EQUAL)
+                                    .setModRevision(revisions.get(lastUpdatedObject)))
+                    .addSuccess(RequestOp.newBuilder().setRequestPut(put(lastUpdatedObject)))
+                    .addFailure(
+                            RequestOp.newBuilder()
+                                    .setRequestRange(RangeRequest.newBuilder().setKey(key)))
+                    .build()
+                    .toByteArray();
+        }
+
+        private byte[] read(int object) {
+            return RangeRequest.newBuilder().setKey(key(object)).build().toByteArray();
+        }
+
+        private byte[] list(int index) {
+            ByteString namespace = namespace(index);
+            return RangeRequest.newBuilder()
+                    .setKey(namespace)
+                    .setRangeEnd(Rpcs.prefixEnd(namespace))
+                    .setLimit(PAGE_SIZE)
+                    .build()
+                    .toByteArray();
+        }
+
+        @Override
+        public MethodDescriptor<byte[], byte[]> method() {
+            return method;
+        }
+
+        @Override
+        public void onResponse(byte[] message) {
+            if (method != Rpcs.TXN) return;
+            try {
+                TxnResponse response = TxnResponse.parseFrom(message);
+                if (response.getSucceeded()) {
+                    revisions.set(lastUpdatedObject, response.getHeader().getRevision());
+                } else {
+                    RangeResponse current = response.getResponses(0).getResponseRange();
+                    revisions.set(lastUpdatedObject, current.getKvs(0).getModRevision());
+                }
+            } catch (InvalidProtocolBufferException e) {
+                throw new IllegalStateException(e);
+            }
+        }
+    }
+}

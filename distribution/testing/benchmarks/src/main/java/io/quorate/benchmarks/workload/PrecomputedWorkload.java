@@ -1,0 +1,120 @@
+package io.quorate.benchmarks.workload;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.MethodDescriptor;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.benchmarks.client.LoadProfile;
+import io.quorate.benchmarks.client.Rpcs;
+
+import java.util.SplittableRandom;
+import java.util.function.IntFunction;
+
+/**
+ * Calls that do not depend on answers. All requests are encoded before, so that the tool spends its
+ * time on the calls; a client takes them in random order.
+ */
+public final class PrecomputedWorkload implements Workload {
+    private static final int PREFIX_KEYS = 1_000;
+    private static final int PREFIX_DIGITS = 3;
+
+    private final MethodDescriptor<byte[], byte[]> method;
+    private final byte[][] requests;
+
+    private PrecomputedWorkload(
+            MethodDescriptor<byte[], byte[]> method, int count, IntFunction<byte[]> request) {
+        this.method = method;
+        requests = new byte[count][];
+        for (int i = 0; i < count; i++) requests[i] = request.apply(i);
+    }
+
+    static PrecomputedWorkload put(LoadProfile profile) {
+        return put(profile, ByteString.EMPTY);
+    }
+
+    /** Puts of keys that begin with a prefix. */
+    public static PrecomputedWorkload put(LoadProfile profile, ByteString prefix) {
+        return new PrecomputedWorkload(
+                Rpcs.PUT,
+                profile.keys(),
+                key ->
+                        putRequest(profile, key).toBuilder()
+                                .setKey(prefix.concat(profile.key(key)))
+                                .build()
+                                .toByteArray());
+    }
+
+    private static PutRequest putRequest(LoadProfile profile, int key) {
+        return PutRequest.newBuilder()
+                .setKey(profile.key(key))
+                .setValue(profile.value(key))
+                .build();
+    }
+
+    static PrecomputedWorkload range(LoadProfile profile, boolean serializable) {
+        return new PrecomputedWorkload(
+                Rpcs.RANGE,
+                profile.keys(),
+                key ->
+                        RangeRequest.newBuilder()
+                                .setKey(profile.key(key))
+                                .setSerializable(serializable)
+                                .build()
+                                .toByteArray());
+    }
+
+    /**
+     * Linearizable reads of the thousand keys that share all digits but the last three; there must
+     * be as many.
+     */
+    static PrecomputedWorkload prefix(LoadProfile profile) {
+        return new PrecomputedWorkload(
+                Rpcs.RANGE,
+                profile.keys() / PREFIX_KEYS,
+                block -> {
+                    ByteString first = profile.key((long) block * PREFIX_KEYS);
+                    ByteString prefix = first.substring(0, first.size() - PREFIX_DIGITS);
+                    return RangeRequest.newBuilder()
+                            .setKey(prefix)
+                            .setRangeEnd(Rpcs.prefixEnd(prefix))
+                            .build()
+                            .toByteArray();
+                });
+    }
+
+    /** Half of the transactions read a key, half put it. */
+    static PrecomputedWorkload txn(LoadProfile profile) {
+        return new PrecomputedWorkload(
+                Rpcs.TXN,
+                2 * profile.keys(),
+                i -> {
+                    RequestOp.Builder operation = RequestOp.newBuilder();
+                    int key = i / 2;
+                    if (i % 2 == 0) operation.setRequestPut(putRequest(profile, key));
+                    else {
+                        operation.setRequestRange(
+                                RangeRequest.newBuilder().setKey(profile.key(key)));
+                    }
+                    return TxnRequest.newBuilder().addSuccess(operation).build().toByteArray();
+                });
+    }
+
+    @Override
+    public RequestSource newRequestSource(int client) {
+        SplittableRandom random = new SplittableRandom(client);
+        return new RequestSource() {
+            @Override
+            public byte[] next() {
+                return requests[random.nextInt(requests.length)];
+            }
+
+            @Override
+            public MethodDescriptor<byte[], byte[]> method() {
+                return method;
+            }
+        };
+    }
+}

@@ -1,0 +1,184 @@
+package io.quorate.benchmarks.workload;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.grpc.MethodDescriptor;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchGrpc;
+import io.quorate.api.proto.WatchRequest;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.api.proto.mvcc.Event;
+import io.quorate.benchmarks.client.GrpcConnections;
+import io.quorate.benchmarks.client.LoadProfile;
+import io.quorate.benchmarks.client.Rpcs;
+import io.quorate.benchmarks.client.StreamingCall;
+import io.quorate.benchmarks.report.LatencyTimeline;
+import io.quorate.benchmarks.timing.OpenLoopSchedule;
+import io.quorate.benchmarks.timing.Sleep;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+
+/**
+ * What a cluster in use is asked: puts at a steady pace, a linearizable read between two of them,
+ * and watches that share the keys among them, all spread over the members.
+ *
+ * <p>The loop is open: a latency begins when its call was due, that of an event when its put was. A
+ * call that fails is made again at the next member, and its latency goes on.
+ */
+public final class SteadyLoadGenerator implements AutoCloseable {
+    private static final int WATCHES = 100;
+    private static final int MAX_IN_FLIGHT = 2_000;
+    private static final int DRAIN_TIMEOUT_SECONDS = 60;
+    private static final Executor RETRY_EXECUTOR =
+            CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS);
+
+    public final LatencyTimeline puts;
+    public final LatencyTimeline reads;
+    public final LatencyTimeline events;
+
+    private final LoadProfile profile;
+    private final List<Integer> ports;
+    private final AtomicReferenceArray<GrpcConnections> members;
+    private final Semaphore inFlightPermits = new Semaphore(MAX_IN_FLIGHT);
+    private final AtomicLong retries = new AtomicLong();
+    private final Thread sender;
+    private volatile boolean stopping;
+    private volatile boolean closed;
+
+    /**
+     * Begins to call.
+     *
+     * @param startNanos the beginning of the timelines, by {@link System#nanoTime()}
+     */
+    public SteadyLoadGenerator(LoadProfile profile, List<Integer> ports, long startNanos)
+            throws IOException {
+        this.profile = profile;
+        this.ports = ports;
+        puts = new LatencyTimeline(startNanos);
+        reads = new LatencyTimeline(startNanos);
+        events = new LatencyTimeline(startNanos);
+        members = new AtomicReferenceArray<>(ports.size());
+        for (int member = 0; member < ports.size(); member++) connect(member);
+        sender = Thread.ofPlatform().daemon().name("open-loop").start(this::runOpenLoop);
+    }
+
+    /** Connects to a member, also after its restart, and makes its share of the watches. */
+    public void connect(int member) throws IOException {
+        GrpcConnections connection = new GrpcConnections(ports.get(member), 1);
+        StreamingCall stream =
+                new StreamingCall(
+                        connection.channelFor(0),
+                        GrpcConnections.bidiStream(WatchGrpc.getWatchMethod().getFullMethodName()),
+                        this::onWatchResponse,
+                        new CompletableFuture<>());
+        for (long watch = member; watch < WATCHES; watch += ports.size()) {
+            WatchCreateRequest.Builder range =
+                    WatchCreateRequest.newBuilder()
+                            .setKey(profile.key(watch * profile.keys() / WATCHES))
+                            .setRangeEnd(profile.key((watch + 1) * profile.keys() / WATCHES));
+            stream.send(WatchRequest.newBuilder().setCreateRequest(range).build().toByteArray());
+        }
+        GrpcConnections previous = members.getAndSet(member, connection);
+        if (previous != null) previous.close();
+    }
+
+    private void runOpenLoop() {
+        OpenLoopSchedule schedule = new OpenLoopSchedule(2.0 * profile.rate(), System.nanoTime());
+        SplittableRandom random = new SplittableRandom(1);
+        for (long sequence = 0; !stopping; sequence++) {
+            long due = schedule.dueNanos(sequence);
+            ByteString key = profile.key(random.nextInt(profile.keys()));
+            PendingRequest next =
+                    sequence % 2 == 0
+                            ? new PendingRequest(Rpcs.PUT, put(key, due), due, puts)
+                            : new PendingRequest(
+                                    Rpcs.RANGE,
+                                    RangeRequest.newBuilder().setKey(key).build().toByteArray(),
+                                    due,
+                                    reads);
+            Sleep.until(due);
+            inFlightPermits.acquireUninterruptibly();
+            send(next, random.nextInt(ports.size()));
+        }
+    }
+
+    private record PendingRequest(
+            MethodDescriptor<byte[], byte[]> method,
+            byte[] request,
+            long dueNanos,
+            LatencyTimeline timeline) {}
+
+    /** The value begins with the time at which the put is due. */
+    private byte[] put(ByteString key, long dueNanos) {
+        byte[] value = new byte[Math.max(Long.BYTES, profile.valueBytes())];
+        new SplittableRandom(dueNanos).nextBytes(value);
+        ByteBuffer.wrap(value).putLong(dueNanos);
+        return PutRequest.newBuilder()
+                .setKey(key)
+                .setValue(ByteString.copyFrom(value))
+                .build()
+                .toByteArray();
+    }
+
+    private void send(PendingRequest pending, int member) {
+        Rpcs.callAsync(members.get(member).channelFor(0), pending.method, pending.request)
+                .whenComplete((response, failure) -> {
+                    if (failure == null) {
+                        pending.timeline.record(pending.dueNanos, System.nanoTime());
+                        inFlightPermits.release();
+                    } else if (!closed) {
+                        retries.incrementAndGet();
+                        RETRY_EXECUTOR.execute(() -> send(pending, (member + 1) % ports.size()));
+                    }
+                });
+    }
+
+    private void onWatchResponse(byte[] response) {
+        long now = System.nanoTime();
+        try {
+            for (Event event : WatchResponse.parseFrom(response).getEventsList()) {
+                events.record(event.getKv().getValue().asReadOnlyByteBuffer().getLong(), now);
+            }
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** How often a call failed and was made again. */
+    public long retries() {
+        return retries.get();
+    }
+
+    /** Makes no more calls, and waits for the answers to those under way. */
+    public void stop() throws IOException {
+        stopping = true;
+        try {
+            sender.join(TimeUnit.SECONDS.toMillis(DRAIN_TIMEOUT_SECONDS));
+            if (!inFlightPermits.tryAcquire(
+                    MAX_IN_FLIGHT, DRAIN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                throw new IOException("calls have no answer after " + DRAIN_TIMEOUT_SECONDS + " s");
+            }
+        } catch (InterruptedException e) {
+            throw new IOException(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        stopping = true;
+        closed = true;
+        for (int member = 0; member < members.length(); member++) members.get(member).close();
+    }
+}

@@ -1,0 +1,274 @@
+package io.quorate.benchmarks.workload;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchGrpc;
+import io.quorate.api.proto.WatchRequest;
+import io.quorate.benchmarks.client.GrpcConnections;
+import io.quorate.benchmarks.client.StreamingCall;
+import io.quorate.benchmarks.timing.Histogram;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Watchers of one key or of several. To each key a put is sent; when the last watcher of the key
+ * has its event the next put follows. Counted is the time from sending the put to each event, so
+ * {@code max} and the high quantiles tell how long the fan-out took, and {@code calls/s} are
+ * events.
+ */
+public final class WatchLoadGenerator implements LoadGenerator {
+    private static final int CREATE_TIMEOUT_SECONDS = 60;
+
+    private static final MethodDescriptor<byte[], byte[]> WATCH =
+            GrpcConnections.bidiStream(WatchGrpc.getWatchMethod().getFullMethodName());
+
+    private final MethodDescriptor<byte[], byte[]> put =
+            GrpcConnections.unary(KVGrpc.getPutMethod().getFullMethodName());
+    private final CompletableFuture<Void> failed = new CompletableFuture<>();
+    private final List<Histogram> latencies = new ArrayList<>();
+    private final AtomicLong canceledStreams = new AtomicLong();
+
+    /** Keys of which not all watches are there. */
+    private final CountDownLatch created;
+
+    private volatile boolean measuring;
+    private volatile boolean stopped;
+
+    /** Watchers of one key, over all connections. */
+    public WatchLoadGenerator(int watchers, int valueBytes, GrpcConnections connections)
+            throws IOException {
+        this(watchers, 1, valueBytes, connections);
+    }
+
+    /**
+     * @param keys that the watchers are spread over evenly; each has streams of its own
+     */
+    public WatchLoadGenerator(int watchers, int keys, int valueBytes, GrpcConnections connections)
+            throws IOException {
+        created = new CountDownLatch(keys);
+        for (int i = 0; i < connections.size(); i++) {
+            latencies.add(new Histogram());
+        }
+        List<WatchedKey> watchedKeys = new ArrayList<>();
+        for (int i = 0; i < keys; i++) {
+            watchedKeys.add(new WatchedKey(i, watchers / keys, valueBytes, connections));
+        }
+        awaitCreated();
+        watchedKeys.forEach(WatchedKey::startRound);
+    }
+
+    private void awaitCreated() throws IOException {
+        try {
+            if (!created.await(CREATE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                throw new IOException(
+                        "watches of " + created.getCount() + " keys were not created");
+            }
+        } catch (InterruptedException e) {
+            throw new IOException(e);
+        }
+    }
+
+    /** A key with its watchers. A round is a put and an event for each of them. */
+    private final class WatchedKey {
+        private final List<WatchStream> streams = new ArrayList<>();
+        private final Channel writer;
+        private final byte[] request;
+        private volatile CompletableFuture<Void> putResult =
+                CompletableFuture.completedFuture(null);
+        private volatile long sentNanos;
+
+        /** Streams that have not served their watchers in this round; at first, not created. */
+        private int pendingStreams;
+
+        WatchedKey(int index, int watchers, int valueBytes, GrpcConnections connections) {
+            ByteString key = ByteString.copyFromUtf8("watched" + index);
+            this.writer = connections.channelFor(index);
+            this.request =
+                    PutRequest.newBuilder()
+                            .setKey(key)
+                            .setValue(ByteString.copyFrom(new byte[valueBytes]))
+                            .build()
+                            .toByteArray();
+            byte[] createRequest =
+                    WatchRequest.newBuilder()
+                            .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key))
+                            .build()
+                            .toByteArray();
+            this.pendingStreams = Math.min(watchers, connections.size());
+            for (int i = 0; i < pendingStreams; i++) {
+                int streamWatchers = (watchers - i + pendingStreams - 1) / pendingStreams;
+                streams.add(
+                        new WatchStream(
+                                this,
+                                createRequest,
+                                streamWatchers,
+                                connections.channelFor(i),
+                                latencies.get(i)));
+            }
+            List.copyOf(streams).forEach(WatchStream::open);
+        }
+
+        synchronized void startRound() {
+            pendingStreams = streams.size();
+            streams.forEach(stream -> stream.pendingEvents.set(stream.watchers));
+            CompletableFuture<Void> result = new CompletableFuture<>();
+            result.exceptionally(this::onPutFailed);
+            putResult = result;
+            sentNanos = System.nanoTime();
+            ClientCalls.asyncUnaryCall(
+                    writer.newCall(put, GrpcConnections.ON_READER_THREAD),
+                    request,
+                    new PutObserver(result));
+        }
+
+        private Void onPutFailed(Throwable cause) {
+            failed.completeExceptionally(cause);
+            return null;
+        }
+
+        synchronized void onStreamDone() {
+            pendingStreams--;
+            if (pendingStreams > 0) return;
+            if (created.getCount() > 0) {
+                created.countDown();
+            } else {
+                startRound();
+            }
+        }
+
+        /**
+         * Opens a stream again that the server has ended. Its watchers begin behind the put of this
+         * round, which does not wait for their events any more, but for them.
+         */
+        synchronized void reopen(WatchStream stream) {
+            if (stream.pendingEvents.getAndSet(1) == 0) pendingStreams++;
+            putResult.thenRun(stream::open);
+        }
+    }
+
+    /**
+     * @param result completed with the answer to a put
+     */
+    private record PutObserver(CompletableFuture<Void> result) implements StreamObserver<byte[]> {
+        @Override
+        public void onNext(byte[] value) {}
+
+        @Override
+        public void onError(Throwable cause) {
+            result.completeExceptionally(cause);
+        }
+
+        @Override
+        public void onCompleted() {
+            result.complete(null);
+        }
+    }
+
+    /** The watchers of a key that share a stream. */
+    private final class WatchStream {
+        private final WatchedKey key;
+        private final byte[] createRequest;
+        private final int watchers;
+        private final Channel channel;
+        private final Histogram histogram;
+
+        /** Events that are still to come in this round. */
+        private final AtomicInteger pendingEvents = new AtomicInteger(1);
+
+        /** Watches that are not created yet. Of the thread that reads the connection. */
+        private int pendingCreates;
+
+        WatchStream(
+                WatchedKey key,
+                byte[] createRequest,
+                int watchers,
+                Channel channel,
+                Histogram histogram) {
+            this.key = key;
+            this.createRequest = createRequest;
+            this.watchers = watchers;
+            this.channel = channel;
+            this.histogram = histogram;
+        }
+
+        void open() {
+            pendingCreates = watchers;
+            CompletableFuture<Void> closed = new CompletableFuture<>();
+            closed.exceptionally(this::onStreamClosed);
+            StreamingCall call =
+                    new StreamingCall(channel, WATCH, response -> onResponse(), closed);
+            for (int i = 0; i < watchers; i++) call.send(createRequest);
+        }
+
+        /** The first answers say "created"; then each is one event of one watcher. */
+        private void onResponse() {
+            if (pendingCreates > 0) {
+                pendingCreates--;
+                if (pendingCreates > 0) return;
+                pendingEvents.set(0);
+                key.onStreamDone();
+                return;
+            }
+            if (measuring) {
+                synchronized (histogram) {
+                    histogram.record(System.nanoTime() - key.sentNanos);
+                }
+            }
+            if (pendingEvents.decrementAndGet() == 0) key.onStreamDone();
+        }
+
+        private Void onStreamClosed(Throwable cause) {
+            if (Status.fromThrowable(cause).getCode() != Status.Code.CANCELLED) {
+                failed.completeExceptionally(cause);
+            } else if (!stopped) {
+                if (measuring) canceledStreams.incrementAndGet();
+                key.reopen(this);
+            }
+            return null;
+        }
+    }
+
+    /** Streams that the server has ended, as etcd's proxy does when it finds no time for them. */
+    @Override
+    public long rejectedCount() {
+        return canceledStreams.get();
+    }
+
+    @Override
+    public void startMeasuring() {
+        measuring = true;
+    }
+
+    @Override
+    public Histogram stopMeasuring() {
+        measuring = false;
+        stopped = true;
+        Histogram watchedKeys = new Histogram();
+        for (Histogram histogram : latencies) {
+            synchronized (histogram) {
+                watchedKeys.add(histogram);
+            }
+        }
+        return watchedKeys;
+    }
+
+    @Override
+    public CompletableFuture<Void> failed() {
+        return failed;
+    }
+}

@@ -1,0 +1,67 @@
+package io.quorate.benchmarks;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.benchmarks.config.BenchmarkOptions;
+
+import org.junit.jupiter.api.Test;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+final class BenchmarkSuiteTest {
+    private static final BenchmarkSuite.Config CONFIG =
+            new BenchmarkSuite.Config(
+                    Path.of("ours"),
+                    Path.of("theirs"),
+                    Path.of("out"),
+                    Path.of("page"),
+                    BenchmarkSuite.DEFAULT_TIME_BUDGET,
+                    Optional.empty());
+
+    private static double estimatedSeconds(double factor) {
+        return BenchmarkSuite.plan(CONFIG, factor).stream()
+                .mapToDouble(options -> options.rounds() * 2 * options.estimatedRoundSeconds())
+                .sum();
+    }
+
+    @Test
+    void planFitsInDefaultTimeBudget() {
+        assertTrue(
+                estimatedSeconds(1) < BenchmarkSuite.DEFAULT_TIME_BUDGET.toSeconds(),
+                estimatedSeconds(1) + " s");
+        assertTrue(estimatedSeconds(0.2) < 0.6 * estimatedSeconds(1), estimatedSeconds(0.2) + " s");
+    }
+
+    @Test
+    void smallerBudgetShortensWindowsButKeepsClientCount() {
+        BenchmarkOptions full = BenchmarkSuite.plan(CONFIG, 1).get(1);
+        BenchmarkOptions scaled = BenchmarkSuite.plan(CONFIG, 0.01).get(1);
+        assertEquals(Duration.ofSeconds(4), full.duration());
+        assertEquals(Duration.ofSeconds(1), scaled.duration());
+        assertEquals(100, scaled.profile().clients());
+        assertEquals(List.of("ours", "etcd"), scaled.serverNames());
+        assertEquals(Optional.of(Duration.ofSeconds(7)), scaled.withTimeBudget(7.2).budget());
+    }
+
+    @Test
+    void missingExecutableIsReported() {
+        Path home = Path.of("/nowhere/benchmarks");
+        assertTrue(parseError(List.of(), home).contains("--etcd FILE"));
+        assertTrue(parseError(List.of("--etcd", "/bin/sh"), home).contains("--ours: no program"));
+        assertTrue(
+                parseError(List.of("--etcd", "/no/etcd", "--ours", "/bin/sh"), home)
+                        .contains("--etcd: no program /no/etcd"));
+    }
+
+    private static String parseError(List<String> args, Path home) {
+        return assertThrows(
+                        IllegalArgumentException.class,
+                        () -> BenchmarkSuite.Config.parse(args, home))
+                .getMessage();
+    }
+}

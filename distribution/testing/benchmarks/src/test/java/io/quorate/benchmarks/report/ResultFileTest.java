@@ -1,0 +1,92 @@
+package io.quorate.benchmarks.report;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.benchmarks.timing.Histogram;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+final class ResultFileTest {
+    /** Two rounds in which ours is twice as fast, and one metric in which it is worse. */
+    private static ResultFile sampleResults(String name) {
+        Report report = new Report(List.of("ours", "etcd"));
+        for (int round = 1; round <= 2; round++) {
+            report.add("ours", "put", "1 client", Report.Metric.PER_SECOND, 2_000 * round);
+            report.add("etcd", "put", "1 client", Report.Metric.PER_SECOND, 1_000);
+            report.add("ours", "a < b & c", "", Report.Metric.RSS, 30);
+            report.add("etcd", "a < b & c", "", Report.Metric.RSS, 10);
+            for (String server : List.of("ours", "etcd")) {
+                Histogram latencies = new Histogram();
+                for (int i = 1; i <= 1_000; i++) latencies.record(i * 1_000L * round);
+                report.addLatencies(server, "put", "1 client", latencies);
+            }
+        }
+        return ResultFile.parse(name, report.json(Map.of("command", "load --clients 1")));
+    }
+
+    @Test
+    void reportRoundTripsThroughJson() {
+        ResultFile results = sampleResults("load");
+        assertEquals("load --clients 1", results.metadata().get("command"));
+        ResultFile.Row row = results.rows().getFirst();
+        assertEquals("put, 1 client", row.label());
+        assertEquals(List.of(2_000.0, 4_000.0), row.values().get("ours"));
+        assertEquals(List.of(2.0, 4.0), row.ratios());
+        ResultFile.Curve curve = results.curves().getFirst();
+        assertEquals("ours", curve.server());
+        assertEquals(new ResultFile.Point(1, 2_000), curve.points().getLast());
+        for (int i = 1; i < curve.points().size(); i++) {
+            assertTrue(curve.points().get(i - 1).micros() <= curve.points().get(i).micros());
+        }
+    }
+
+    @Test
+    void unrelatedJsonFileIsRejected(@TempDir Path directory) throws IOException {
+        Files.writeString(directory.resolve("state.json"), "{\"open ms\": 1.5}");
+        assertEquals(
+                Map.of("open ms", 1.5), ResultFile.readAll(directory).getFirst().storageResults());
+        Files.writeString(directory.resolve("other.json"), "[1, 2]");
+        Exception thrown = assertThrows(IOException.class, () -> ResultFile.readAll(directory));
+        assertTrue(thrown.getMessage().contains("other.json holds no results"));
+    }
+
+    @Test
+    void updatePageRegeneratesTablesAndKeepsOtherText() {
+        String page =
+                """
+                before
+                <!-- results: load-* -->
+                old
+                <!-- end of results -->
+                between
+                <!-- results: later -->
+                none yet
+                <!-- end of results -->
+                """;
+        List<String> missing = new ArrayList<>();
+        List<ResultFile> resultFiles = List.of(sampleResults("load-1"), sampleResults("start"));
+        String updated = MarkdownTables.updatePage(page, resultFiles, missing::add);
+        assertTrue(
+                updated.startsWith(
+                        "before\n<!-- results: load-* -->\n\n    run load --clients 1\n"));
+        assertTrue(updated.contains("\n<!-- end of results -->\nbetween\n"));
+        assertTrue(
+                updated.contains("| put | 1 client | 3,000 | 1,000 | 3.00 (2.00 .. 4.00) |"),
+                updated);
+        assertFalse(updated.contains("old"), updated);
+        assertTrue(updated.contains("none yet"));
+        assertEquals(List.of("later"), missing);
+        assertEquals(updated, MarkdownTables.updatePage(updated, resultFiles, missing::add));
+    }
+}

@@ -1,0 +1,240 @@
+package io.quorate.e2e.architecture;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Exec;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.module.ModuleDescriptor;
+import java.lang.module.ModuleFinder;
+import java.lang.module.ModuleReference;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.zip.ZipFile;
+
+/** What the jars that users download say of themselves. */
+class ModulesIT {
+    private static final String MODULE_PREFIX = "io.quorate.";
+    private static final Set<String> MAY_REQUIRE_HELIDON =
+            Set.of(
+                    "io.quorate.api.http.server",
+                    "io.quorate.engine.service.discovery",
+                    "io.quorate.engine.service.http");
+
+    private static List<ModuleDescriptor> quorateModules() {
+        return ModuleFinder.of(Binaries.home().resolve("lib")).findAll().stream()
+                .map(ModuleReference::descriptor)
+                .filter(module -> module.name().startsWith(MODULE_PREFIX))
+                .toList();
+    }
+
+    @Test
+    void everyQuorateJarIsAnExplicitModule() throws IOException {
+        try (Stream<Path> jars = Files.list(Binaries.home().resolve("lib"))) {
+            long count =
+                    jars.filter(jar -> jar.getFileName().toString().startsWith("quorate-")).count();
+            assertEquals(count, quorateModules().size());
+        }
+        for (ModuleDescriptor module : quorateModules()) {
+            assertFalse(module.isAutomatic(), module.name());
+        }
+    }
+
+    @Test
+    void moduleDependenciesMatchArchitecture() throws IOException {
+        Set<String> dependencies = new TreeSet<>();
+        for (ModuleDescriptor module : quorateModules()) {
+            for (ModuleDescriptor.Requires requires : module.requires()) {
+                if (requires.name().startsWith(MODULE_PREFIX)) {
+                    dependencies.add(
+                            shortName(module.name()) + " -> " + shortName(requires.name()));
+                }
+            }
+        }
+        assertEquals(
+                resource("/arrows.txt"),
+                String.join("\n", dependencies) + "\n",
+                "an arrow was added or removed; if that is meant, say why in the commit and change"
+                        + " distribution/testing/e2e/src/test/resources/arrows.txt and"
+                        + " docs/internals/architecture.md");
+    }
+
+    @Test
+    void onlyHttpModulesRequireHelidon() {
+        for (ModuleDescriptor module : quorateModules()) {
+            boolean requiresHelidon =
+                    module.requires().stream()
+                            .anyMatch(requires -> requires.name().startsWith("io.helidon"));
+            assertTrue(
+                    !requiresHelidon || MAY_REQUIRE_HELIDON.contains(module.name()), module.name());
+        }
+    }
+
+    /** All but that of Xodus, whose packages keep their names for those who know the library. */
+    @Test
+    void exportedPackagesStartWithModuleName() {
+        for (ModuleDescriptor module : quorateModules()) {
+            if (module.name().equals("io.quorate.xodus")) continue;
+            for (ModuleDescriptor.Exports exports : module.exports()) {
+                assertTrue(
+                        exports.source().startsWith(module.name()),
+                        module.name() + " exports " + exports.source());
+            }
+        }
+    }
+
+    @Test
+    void noPackageIsSplitAcrossJars() throws Exception {
+        Process java =
+                new ProcessBuilder(
+                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                "--validate-modules",
+                                "-p",
+                                Binaries.home().resolve("lib").toString())
+                        .redirectErrorStream(true)
+                        .start();
+        String output = new String(java.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, java.waitFor(), output);
+        assertEquals("", output);
+    }
+
+    /** The JVM would verify a signed jar at every start. */
+    @Test
+    void noJarOnTheModulePathIsSigned() throws IOException {
+        try (var jars = Files.newDirectoryStream(Binaries.home().resolve("lib"), "*.jar")) {
+            for (Path jar : jars) {
+                try (ZipFile zip = new ZipFile(jar.toFile())) {
+                    assertTrue(
+                            zip.stream().noneMatch(entry -> entry.getName().endsWith(".SF")),
+                            jar.toString());
+                }
+            }
+        }
+    }
+
+    @Test
+    void everyJarHasALicense() throws IOException {
+        String list = Files.readString(Binaries.home().resolve("licenses/README.md"));
+        try (Stream<Path> jars = Files.list(Binaries.home().resolve("lib"))) {
+            for (String jar :
+                    jars.map(path -> path.getFileName().toString())
+                            .filter(name -> name.endsWith(".jar"))
+                            .collect(Collectors.toSet())) {
+                assertTrue(list.contains("- " + jar + ": "), jar);
+            }
+        }
+        assertFalse(list.contains("see the jar"), "a jar names no license:\n" + list);
+        assertTrue(Files.exists(Binaries.home().resolve("LICENSE")));
+    }
+
+    @Test
+    @Tag("PK-04")
+    void versionOutputHasEtcdFormat() throws Exception {
+        Process etcd =
+                new ProcessBuilder(Binaries.home().resolve("bin/etcd").toString(), "--version")
+                        .start();
+        List<String> lines =
+                new String(etcd.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
+                        .lines()
+                        .toList();
+        assertEquals(0, etcd.waitFor());
+        assertEquals(4, lines.size(), lines.toString());
+        assertTrue(lines.get(0).startsWith("etcd Version: 3.7."), lines.get(0));
+        assertTrue(lines.get(1).startsWith("Git SHA: "), lines.get(1));
+        assertTrue(lines.get(2).startsWith("Go Version: "), lines.get(2));
+        assertTrue(lines.get(3).startsWith("Go OS/Arch: linux/"), lines.get(3));
+    }
+
+    @Test
+    void installationIsRelocatable() throws Exception {
+        Path directory = Files.createTempDirectory("a place with blanks ");
+        try {
+            run(
+                    directory,
+                    "cp",
+                    "-r",
+                    Binaries.home().toString(),
+                    directory.resolve("moved").toString());
+            run(directory, "rm", "-f", "moved/lib/etcd.aot.stamp");
+            ProcessBuilder etcd =
+                    new ProcessBuilder(directory.resolve("moved/bin/etcd").toString(), "plugins")
+                            .directory(Path.of("/").toFile())
+                            .redirectError(ProcessBuilder.Redirect.DISCARD);
+            etcd.environment().put("QUORATE_AOT", "off");
+            Process process = etcd.start();
+            String output =
+                    new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            assertEquals(0, process.waitFor(), output);
+            assertTrue(output.startsWith("file ") && output.contains("\nmemory "), output);
+        } finally {
+            run(Path.of("/"), "rm", "-rf", directory.toString());
+        }
+    }
+
+    /** Recording takes some ten seconds of a processor, so one start must not undo another's. */
+    @Test
+    void aotCacheIsReusedHoweverJavaIsLocated() throws Exception {
+        List<String> etcdctl = List.of(Binaries.home().resolve("bin/etcdctl").toString());
+        Path cache = Binaries.home().resolve("lib/etcdctl.aot");
+        String java = System.getProperty("java.home");
+        String path = java + "/bin:" + System.getenv("PATH");
+        Map<String, String> viaJavaHome = Map.of("JAVA_HOME", java, "QUORATE_AOT", "record");
+        Map<String, String> viaPath =
+                Map.of("JAVA_HOME", "", "PATH", path, "QUORATE_AOT", "record");
+        assertEquals(0, Exec.run(etcdctl, viaJavaHome, "").exitCode());
+        FileTime recorded = Files.getLastModifiedTime(cache);
+        for (Map<String, String> environment : List.of(viaPath, viaJavaHome, viaPath)) {
+            assertEquals(0, Exec.run(etcdctl, environment, "").exitCode());
+            assertEquals(recorded, Files.getLastModifiedTime(cache));
+        }
+    }
+
+    @Test
+    void readmeListsInstalledPlugins() throws Exception {
+        String etcd = Binaries.home().resolve("bin/etcd").toString();
+        Exec.Result plugins = Exec.run(List.of(etcd, "plugins"), Map.of(), "");
+        assertEquals(0, plugins.exitCode(), plugins::stderr);
+        String shown = plugins.stdout().replaceAll("(?m)    /.*/lib/", "    …/lib/");
+        Path readme =
+                Path.of(
+                        System.getProperty("quorate.base", ""),
+                        "docs/getting-started/quickstart.md");
+        String text = Files.readString(readme);
+        assertTrue(text.contains("/bin/etcd plugins\n" + shown + "```"), shown);
+    }
+
+    private static void run(Path directory, String... command) throws Exception {
+        int exit =
+                new ProcessBuilder(command)
+                        .directory(directory.toFile())
+                        .inheritIO()
+                        .start()
+                        .waitFor();
+        assertEquals(0, exit, String.join(" ", command));
+    }
+
+    private static String shortName(String module) {
+        return module.substring(MODULE_PREFIX.length());
+    }
+
+    private static String resource(String name) throws IOException {
+        try (InputStream in = ModulesIT.class.getResourceAsStream(name)) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package io.quorate.e2e.architecture;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.e2e.framework.Binaries;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.constantpool.MemberRefEntry;
+import java.lang.classfile.constantpool.PoolEntry;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
+
+/** Guards against JDK APIs that reject or mishandle host names that etcd accepts. */
+final class NetworkApiIT {
+    @Test
+    void memberUrlsAreNotParsedByTheJdk() throws IOException {
+        Set<String> allowed =
+                Set.of(
+                        // Jersey's API; the host is a constant.
+                        "api/internal/jersey/Application",
+                        // Locations of jars.
+                        "engine/server/Origin",
+                        // Downloads of plugins.
+                        "plugins/Source",
+                        // Loopback addresses.
+                        "launcher/WarmupCalls");
+        Set<String> users = users("java/net/UR[IL]\\.(<init>|create|of|getHost|getAuthority)");
+        users.removeAll(allowed);
+        assertEquals(Set.of(), users, "use MemberUrl, GoUrl or HttpUrl");
+    }
+
+    @Test
+    void serverNamesAreNotValidatedByTheJdk() throws IOException {
+        assertEquals(Set.of(), users("javax/net/ssl/SNIHostName\\..*"), "use ServerNames");
+    }
+
+    @Test
+    void hostsAreResolvedInOnePlace() throws IOException {
+        assertEquals(
+                Set.of("api/internal/dns/Resolver", "api/internal/common/HostLookup"),
+                users("java/net/InetAddress\\.get(All)?ByName"),
+                "use HostLookup");
+    }
+
+    /** Returns the classes of the distribution that refer to a matching {@code owner.member}. */
+    private static Set<String> users(String member) throws IOException {
+        Set<String> users = new TreeSet<>();
+        try (DirectoryStream<Path> jars =
+                Files.newDirectoryStream(Binaries.home().resolve("lib"), "quorate-*.jar")) {
+            for (Path jar : jars) {
+                try (JarFile file = new JarFile(jar.toFile())) {
+                    for (JarEntry entry : file.stream().toList()) {
+                        String name = entry.getName();
+                        if (!name.matches("io/quorate/.*\\.class")) continue;
+                        try (InputStream in = file.getInputStream(entry)) {
+                            if (!refersTo(in.readAllBytes(), member)) continue;
+                        }
+                        users.add(name.replaceAll("^io/quorate/|(\\$.*)?\\.class$", ""));
+                    }
+                }
+            }
+        }
+        return users;
+    }
+
+    private static boolean refersTo(byte[] classFile, String member) {
+        for (PoolEntry entry : ClassFile.of().parse(classFile).constantPool()) {
+            if (entry instanceof MemberRefEntry ref
+                    && (ref.owner().asInternalName() + "." + ref.name().stringValue())
+                            .matches(member)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

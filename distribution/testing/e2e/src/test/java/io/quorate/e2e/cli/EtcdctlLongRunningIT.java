@@ -1,0 +1,341 @@
+package io.quorate.e2e.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.EtcdctlRunner;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.Processes;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * What sessions cannot play: commands of etcdctl that go on until they are stopped, that need
+ * several members, much data or a minute. The real etcdctl 3.7 and ours do the same, each at a
+ * server of ours of its own, and print the same.
+ */
+@Timeout(600)
+final class EtcdctlLongRunningIT {
+    private static final long TIMEOUT_SECONDS = 60;
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private static List<Path> tools() {
+        return List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl());
+    }
+
+    private static Exec.Result etcdctl(Path tool, Member member, String... args) {
+        return Exec.run(command(tool, member, args), Map.of(), "");
+    }
+
+    private static List<String> command(Path tool, Member member, String... args) {
+        List<String> command = new ArrayList<>();
+        command.addAll(List.of(tool.toString(), "--endpoints=" + member.endpoint()));
+        command.addAll(List.of("--command-timeout=60s", "--dial-timeout=30s"));
+        command.addAll(List.of(args));
+        return command;
+    }
+
+    private static String format(Exec.Result result) {
+        return "exit %d%n%s--- stderr%n%s"
+                .formatted(result.exitCode(), result.stdout(), result.stderr());
+    }
+
+    /** What a tool does is the same for both. */
+    private static void assertSameOutput(List<String> outputs) {
+        assertEquals(outputs.getFirst(), outputs.getLast());
+    }
+
+    @Test
+    @Tag("SE-42")
+    void requestAboveClientLimitIsRejectedLocally() {
+        Member member = members.start("ours", Binaries.quorate(), "--max-request-bytes=4194304");
+        String value = "x".repeat(3 << 20);
+        List<String> outputs = new ArrayList<>();
+        for (Path tool : tools()) {
+            Exec.Result rejected = Exec.run(command(tool, member, "put", "k"), Map.of(), value);
+            assertTrue(rejected.stderr().contains("larger than max"), rejected::stderr);
+            String[] raisedLimit = {"--max-request-bytes=4194304", "put", "k"};
+            Exec.Result accepted = Exec.run(command(tool, member, raisedLimit), Map.of(), value);
+            assertEquals(0, accepted.exitCode(), accepted::stderr);
+            outputs.add(maskSizes(format(rejected)) + format(accepted));
+        }
+        assertSameOutput(outputs);
+    }
+
+    /** The size of a frame is not that of its message in all clients. */
+    private static String maskSizes(String text) {
+        return text.replaceAll("\\(\\d+ vs", "(N vs").replaceAll("(?m)^\\{\"level\".*\\R", "");
+    }
+
+    @Test
+    @Tag("CT-51")
+    void electHandsOverLeadershipOnInterrupt() throws Exception {
+        List<String> outputs = new ArrayList<>();
+        for (Path tool : tools()) {
+            Member member = members.start("ours", Binaries.quorate());
+            try (RunningTool first = start(tool, member, "elect", "race", "one")) {
+                String won = first.lines(2);
+                try (RunningTool observer = start(tool, member, "elect", "-l", "race");
+                        RunningTool second = start(tool, member, "elect", "race", "two")) {
+                    String seen = observer.lines(2);
+                    // The second stands in the queue before the first goes.
+                    Cluster.await(
+                            () ->
+                                    etcdctl(tool, member, "get", "--prefix", "race/", "--keys-only")
+                                                    .stdout()
+                                                    .lines()
+                                                    .filter(line -> !line.isBlank())
+                                                    .count()
+                                            == 2,
+                            member::diagnostics);
+                    first.interrupt();
+                    String next = second.lines(2);
+                    outputs.add(maskLeaseIds(won + seen + next + observer.lines(2)));
+                }
+            }
+            outputs.add(outputs.removeLast() + format(etcdctl(tool, member, "elect")));
+        }
+        assertSameOutput(outputs);
+    }
+
+    private static String maskLeaseIds(String text) {
+        return text.replaceAll("race/[0-9a-f]+", "race/ID");
+    }
+
+    @Test
+    @Tag("CT-49")
+    void makeMirrorReplicatesChanges() {
+        List<String> outputs = new ArrayList<>();
+        for (Path tool : tools()) {
+            Member source = members.start("source", Binaries.quorate());
+            Member target = members.start("target", Binaries.quorate());
+            for (String key : List.of("a/1", "a/2", "b/1")) {
+                etcdctl(tool, source, "put", key, "old");
+            }
+            String[] args = {
+                "make-mirror",
+                "--prefix=a/",
+                "--dest-prefix=m/",
+                "--max-txn-ops=2",
+                target.endpoint()
+            };
+            try (RunningTool mirror = start(tool, source, args)) {
+                awaitContents(tool, target, "m/1\nold\nm/2\nold\n");
+                etcdctl(tool, source, "put", "a/3", "new");
+                etcdctl(tool, source, "del", "a/1");
+                etcdctl(tool, source, "put", "b/2", "not mirrored");
+                Exec.run(
+                        command(tool, source, "txn"),
+                        Map.of(),
+                        "\nput a/4 together\nput a/5 together\n\n\n");
+                awaitContents(tool, target, "m/2\nold\nm/3\nnew\nm/4\ntogether\nm/5\ntogether\n");
+                mirror.interrupt();
+            }
+            String[] root = {"make-mirror", "--prefix=a/", "--no-dest-prefix", target.endpoint()};
+            try (RunningTool mirror = start(tool, source, root)) {
+                awaitContents(
+                        tool,
+                        target,
+                        "2\nold\n3\nnew\n4\ntogether\n5\ntogether\n"
+                                + "m/2\nold\nm/3\nnew\nm/4\ntogether\nm/5\ntogether\n");
+                mirror.interrupt();
+            }
+            outputs.add(
+                    format(etcdctl(tool, source, "make-mirror"))
+                            + format(
+                                    etcdctl(
+                                            tool,
+                                            source,
+                                            "make-mirror",
+                                            "--dest-prefix=x",
+                                            "--no-dest-prefix",
+                                            target.endpoint())));
+        }
+        assertSameOutput(outputs);
+    }
+
+    private static void awaitContents(Path tool, Member member, String expected) {
+        Cluster.await(
+                () -> etcdctl(tool, member, "get", "", "--prefix").stdout().equals(expected),
+                () -> etcdctl(tool, member, "get", "", "--prefix").stdout() + member.diagnostics());
+    }
+
+    @Test
+    @Tag("CT-57")
+    void checkDatascaleReportsMemoryUse() {
+        for (Path tool : tools()) {
+            Member member = members.start("ours", Binaries.quorate());
+            Exec.Result report = etcdctl(tool, member, "check", "datascale", "--load=s");
+            assertEquals(0, report.exitCode(), report::stderr);
+            String expectedPattern =
+                    "(?s)Start data scale check for work load \\[10000 key-value pairs, 1024 bytes"
+                            + " per key-value, 50 concurrent clients\\]\\.\n.*PASS: Approximate"
+                            + " system memory used : -?[\\d.]+ MB\\.\n";
+            assertTrue(report.stdout().matches(expectedPattern), report::stdout);
+            assertEquals("", etcdctl(tool, member, "get", "", "--prefix").stdout(), "it tidies up");
+            String commandLine = "check datascale --prefix=p/";
+            etcdctl(tool, member, "put", "p/1", "in use");
+            Exec.Result rejected = etcdctl(tool, member, commandLine.split(" "));
+            assertEquals(3, rejected.exitCode(), rejected::stdout);
+        }
+    }
+
+    /** The minute of {@code check perf} is spent with {@code -Dcheck.perf=true} only. */
+    @Test
+    @Tag("CT-56")
+    void checkPerfRejectsNonEmptyPrefixAndReportsResults() {
+        List<String> outputs = new ArrayList<>();
+        for (Path tool : tools()) {
+            Member member = members.start("ours", Binaries.quorate());
+            etcdctl(tool, member, "put", "/etcdctl-check-perf/1", "in use");
+            String rejected = format(etcdctl(tool, member, "check", "perf"));
+            rejected += format(etcdctl(tool, member, "check", "perf", "--load=zz"));
+            outputs.add(rejected.replaceAll("(?m)^\\{\"level\".*\\R", ""));
+            if (!Boolean.getBoolean("check.perf")) continue;
+            String[] args = {"check", "perf", "--prefix=/p/", "--auto-compact", "--auto-defrag"};
+            Exec.Result report = Exec.run(command(tool, member, args), Map.of(), "");
+            for (String line :
+                    List.of(
+                            "(PASS|FAIL): Throughput",
+                            "(PASS|FAIL): Slowest request",
+                            "(PASS|FAIL): Stddev",
+                            "Compacting with revision \\d+",
+                            "Defragmenting \"")) {
+                assertTrue(Pattern.compile(line).matcher(report.stdout()).find(), report::stdout);
+            }
+        }
+        assertSameOutput(outputs);
+    }
+
+    @Test
+    @Tag("CT-39")
+    @Tag("CT-48")
+    @Tag("SE-80")
+    void membershipCommandsTakeHexIds() {
+        List<String> outputs = new ArrayList<>();
+        for (Path tool : tools()) {
+            // No member is to lead but the one that is told to, on a slow machine too.
+            String longElectionTimeout = "--election-timeout=3000";
+            Cluster cluster =
+                    new Cluster(members, Binaries.quorate())
+                            .withMember("a", longElectionTimeout)
+                            .withMember("b", longElectionTimeout)
+                            .withMember("c", longElectionTimeout)
+                            .start();
+            Member leader = cluster.leader();
+            Member follower = cluster.otherThan(leader);
+            List<String> printed = new ArrayList<>();
+            String id = cluster.id(follower);
+            printed.add(format(etcdctl(tool, follower, "move-leader", id)));
+            printed.add(format(etcdctl(tool, leader, "move-leader", "zz")));
+            printed.add(format(etcdctl(tool, leader, "move-leader", id)));
+            assertEquals(follower, cluster.leader());
+            printed.add(format(etcdctl(tool, leader, "member", "promote", id)));
+            String url = "--peer-urls=" + follower.peerUrl();
+            printed.add(format(etcdctl(tool, leader, "member", "update", id, url)));
+            Exec.Result added =
+                    etcdctl(
+                            tool,
+                            leader,
+                            "member",
+                            "add",
+                            "d",
+                            "--learner",
+                            "--peer-urls=http://127.0.0.1:1");
+            // A member does not count as healthy for five seconds after its start (RC-03).
+            while (added.stderr().contains("unhealthy cluster")) {
+                added =
+                        etcdctl(
+                                tool,
+                                leader,
+                                "member",
+                                "add",
+                                "d",
+                                "--learner",
+                                "--peer-urls=http://127.0.0.1:1");
+            }
+            printed.add(format(added));
+            Matcher learner = Pattern.compile("Member +([0-9a-f]+) added").matcher(added.stdout());
+            assertTrue(learner.find(), added::stdout);
+            printed.add(format(etcdctl(tool, leader, "member", "promote", learner.group(1))));
+            printed.add(format(etcdctl(tool, leader, "member", "remove", learner.group(1))));
+            outputs.add(normalize(String.join("", printed)));
+        }
+        assertSameOutput(outputs);
+    }
+
+    private static String normalize(String text) {
+        return EtcdctlRunner.withoutInternals(text)
+                .replaceAll("127\\.0\\.0\\.1:\\d+", "ADDRESS")
+                .replaceAll(" *\\b[0-9a-f]{13,16}\\b", " ID")
+                .replaceAll("\"(ts|target|caller)\":\"[^\"]*\"", "\"$1\":\"…\"")
+                .replaceAll("ETCD_INITIAL_CLUSTER=\"[^\"]*\"", "ETCD_INITIAL_CLUSTER=…");
+    }
+
+    private static RunningTool start(Path tool, Member member, String... args) {
+        // Where this runs in the background of a script, SIGINT is ignored, and a JVM keeps that.
+        List<String> line = new ArrayList<>(List.of("env", "--default-signal=INT"));
+        line.addAll(command(tool, member, args));
+        ProcessBuilder builder = new ProcessBuilder(line);
+        builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));
+        builder.redirectError(ProcessBuilder.Redirect.DISCARD);
+        try {
+            return new RunningTool(builder.start());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** A tool that goes on. */
+    private static final class RunningTool implements AutoCloseable {
+        private final Process process;
+        private final BufferedReader out;
+
+        RunningTool(Process process) {
+            this.process = process;
+            this.out = process.inputReader(StandardCharsets.ISO_8859_1);
+        }
+
+        /** Its next lines. */
+        String lines(int count) throws IOException {
+            StringBuilder lines = new StringBuilder();
+            for (int i = 0; i < count; i++) lines.append(out.readLine()).append('\n');
+            return lines.toString();
+        }
+
+        /** Ctrl-C; the lease of an election is revoked then. */
+        void interrupt() {
+            Exec.run(List.of("kill", "-INT", Long.toString(process.pid())), Map.of(), "");
+            try {
+                assertTrue(process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS), "it goes on");
+            } catch (InterruptedException e) {
+                throw new AssertionError(e);
+            }
+        }
+
+        @Override
+        public void close() {
+            Processes.kill(process);
+        }
+    }
+}

@@ -1,0 +1,157 @@
+package io.quorate.e2e.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.InProcessEtcdctl;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.EtcdctlRunner;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.SessionScript;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Plays sessions with {@code ETCDCTL_API=2} by the etcdctl of etcd 3.4 and by ours, each at an etcd
+ * 3.4 of its own: exit codes and all output are the same.
+ */
+@Execution(ExecutionMode.CONCURRENT)
+final class EtcdctlV2SessionIT {
+    /** Both servers advertise it, so that both have the same ids; nobody dials it. */
+    private static final String PEER_URL = "http://127.0.0.1:2380";
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    /** Starts one and returns its endpoint. */
+    private String startServer(String name) {
+        return members.start(
+                        name,
+                        Binaries.etcd34(),
+                        "--enable-v2",
+                        "--initial-advertise-peer-urls=" + PEER_URL,
+                        "--initial-cluster=m1=" + PEER_URL)
+                .endpoint();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"v2-keys", "v2-members", "v2-auth"})
+    void outputMatchesEtcdctl34(String name) {
+        Path reference = Binaries.etcdctl34();
+        String first = startServer("real");
+        String second = startServer("own");
+        String id =
+                run(reference, first, List.of("member", "list"), "")
+                        .stdout()
+                        .replaceAll(":.*\\R", "");
+        for (SessionScript.Command call : SessionScript.read(name).commands()) {
+            String line = call.text().replace("{id}", id).replace("{peer}", PEER_URL);
+            List<String> args = SessionScript.split(line);
+            assertEquals(
+                    run(reference, first, args, call.stdin()),
+                    run(Binaries.quorateEtcdctl(), second, args, call.stdin()),
+                    name + ":" + call.line() + ": " + line);
+        }
+    }
+
+    /**
+     * The server never answers. A time-out too short for a real server would race with the dial or
+     * the answer, and the real tool would say one of two things.
+     */
+    @ParameterizedTest
+    @CsvSource({"1s, 1m, exceeded header timeout", "1m, 3s, context deadline exceeded"})
+    void timeoutErrorsMatchEtcdctl34(String timeout, String total, String expected)
+            throws IOException {
+        try (var silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
+            String endpoint = "127.0.0.1:" + silent.getLocalPort();
+            List<String> args =
+                    List.of(
+                            "--no-sync",
+                            "--timeout=" + timeout,
+                            "--total-timeout=" + total,
+                            "get",
+                            "/a");
+            Exec.Result reference = run(Binaries.etcdctl34(), endpoint, args, "");
+            assertTrue(reference.stderr().contains(expected), reference::stderr);
+            assertEquals(reference, run(Binaries.quorateEtcdctl(), endpoint, args, ""));
+        }
+    }
+
+    private static Exec.Result run(Path tool, String endpoint, List<String> args, String stdin) {
+        List<String> command = new ArrayList<>(List.of(tool.toString()));
+        command.addAll(args);
+        Exec.Result result;
+        if (InProcessEtcdctl.supports(command)) {
+            result = InProcessEtcdctl.run(command, environment(endpoint), stdin);
+        } else {
+            // Where the tests run in the background, a shell has them and their children ignore
+            // SIGINT.
+            command.addAll(0, List.of("env", "--default-signal=INT"));
+            result = Exec.run(command, environment(endpoint), stdin);
+        }
+        return new Exec.Result(
+                result.exitCode(),
+                normalize(endpoint, result.stdout()),
+                normalize(endpoint, EtcdctlRunner.withoutInternals(result.stderr())));
+    }
+
+    private static Map<String, String> environment(String endpoint) {
+        return Map.of("ETCDCTL_API", "2", "ETCDCTL_ENDPOINTS", "http://" + endpoint);
+    }
+
+    /** The real tool has a space too many before the first role for each role. */
+    private static String normalize(String endpoint, String text) {
+        return text.replaceAll("Roles: +", "Roles: ")
+                .replace(endpoint, "ENDPOINT")
+                .replaceAll("\"expiration\":\"[^\"]*\"", "\"expiration\":TIME")
+                .replaceAll("(\"ttl\":|TTL: )[1-9]\\d*", "$1N");
+    }
+
+    /**
+     * The real tool takes the last word for the key where no flag stands before the first, though
+     * its manual has the key first; so ours is not compared with it.
+     */
+    @Test
+    @Tag("C2-14")
+    void execWatchRunsCommandForEachEvent() {
+        String endpoint = startServer("watched");
+        Exec.Result set =
+                run(Binaries.quorateEtcdctl(), endpoint, List.of("set", "/watched/key", "one"), "");
+        assertEquals(0, set.exitCode(), set::stderr);
+        List<String> args =
+                List.of(
+                        "exec-watch",
+                        "--after-index=3",
+                        "--recursive",
+                        "/watched",
+                        "--",
+                        "sh",
+                        "-c",
+                        "env | grep ^ETCD_WATCH | sort; kill -INT $PPID");
+        Exec.Result watch = run(Binaries.quorateEtcdctl(), endpoint, args, "");
+        assertEquals(
+                """
+                ETCD_WATCH_ACTION=set
+                ETCD_WATCH_KEY=/watched/key
+                ETCD_WATCH_MODIFIED_INDEX=4
+                ETCD_WATCH_VALUE=one
+                """,
+                watch.stdout());
+        assertEquals(0, watch.exitCode(), watch::stderr);
+    }
+}

@@ -1,0 +1,337 @@
+package io.quorate.e2e.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Certificates;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Socket;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Where a member can be told to listen, beside a port for all; as a real etcd does. */
+@Timeout(300)
+final class ListenAddressIT {
+    @RegisterExtension final Members members = Members.perTest();
+
+    /** Not below the build directory: the path of a socket is short. */
+    @TempDir Path sockets;
+
+    /** Each server with a name that tells whose it is. */
+    private static Map<String, Path> servers() {
+        return Map.of("real", Binaries.etcd37(), "ours", Binaries.quorate());
+    }
+
+    @Test
+    @Tag("HT-24")
+    @Tag("CT-11")
+    void servesClientsOnUnixSocket() throws Exception {
+        for (var server : servers().entrySet()) {
+            Path file = sockets.resolve(server.getKey());
+            // As left by a process that was killed.
+            Files.createFile(file);
+            String url = "unix://" + file;
+            Member member =
+                    members.start(
+                            server.getKey(),
+                            server.getValue(),
+                            "--listen-client-urls=" + url,
+                            "--advertise-client-urls=" + url);
+            assertBothToolsAgree(List.of("--endpoints=" + url));
+            assertTrue(
+                    getVersionOverSocket(file).startsWith("HTTP/1.1 200 OK\r\n"), server::getKey);
+            member.stop();
+            assertFalse(Files.exists(file), server::getKey);
+        }
+    }
+
+    @Test
+    @Tag("TL-17")
+    @Tag("HT-24")
+    void servesMutualTlsOnUnixSocket() throws Exception {
+        Certificates certificates = new Certificates(members.newDirectory("keys"));
+        certificates.issue("server");
+        certificates.issue("client");
+        for (var server : servers().entrySet()) {
+            // The name of the file is the name that the certificate must have.
+            Path directory = Files.createDirectory(sockets.resolve(server.getKey()));
+            Path file = directory.resolve("localhost");
+            String url = "unixs://" + file;
+            Member member =
+                    members.start(
+                            server.getKey(),
+                            server.getValue(),
+                            "--listen-client-urls=" + url,
+                            "--advertise-client-urls=" + url,
+                            "--cert-file=" + certificates.certificate("server"),
+                            "--key-file=" + certificates.key("server"),
+                            "--client-cert-auth",
+                            "--trusted-ca-file=" + certificates.ca());
+            String trust = "--cacert=" + certificates.ca();
+            assertBothToolsAgree(
+                    List.of(
+                            "--endpoints=" + url,
+                            trust,
+                            "--cert=" + certificates.certificate("client"),
+                            "--key=" + certificates.key("client")));
+            for (Path tool : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
+                // Both try again until their time is over.
+                List<String> withoutCertificate = List.of("--endpoints=" + url, trust);
+                Exec.Result rejected =
+                        run(tool, withoutCertificate, "get", "key", "--command-timeout=2s");
+                assertEquals(1, rejected.exitCode(), rejected::stderr);
+            }
+            member.awaitLog("rejected connection on client endpoint");
+            member.awaitLog("serving client traffic securely");
+            member.stop();
+            assertFalse(Files.exists(file), server::getKey);
+        }
+    }
+
+    /** As on a port: a client without a token is the user that its certificate names. */
+    @Test
+    @Tag("TL-17")
+    @Tag("SE-104")
+    void clientCertificateAuthenticatesUserOnUnixSocket() throws Exception {
+        Certificates certificates = new Certificates(members.newDirectory("keys"));
+        certificates.issue("localhost");
+        certificates.issue("alice");
+        List<String> responses = new ArrayList<>();
+        for (var server : servers().entrySet()) {
+            Path file =
+                    Files.createDirectory(sockets.resolve(server.getKey())).resolve("localhost");
+            String url = "unixs://" + file;
+            members.start(
+                    server.getKey(),
+                    server.getValue(),
+                    "--listen-client-urls=" + url,
+                    "--advertise-client-urls=" + url,
+                    "--cert-file=" + certificates.certificate("localhost"),
+                    "--key-file=" + certificates.key("localhost"),
+                    "--client-cert-auth",
+                    "--trusted-ca-file=" + certificates.ca());
+            List<String> alice =
+                    List.of(
+                            "--endpoints=" + url,
+                            "--cacert=" + certificates.ca(),
+                            "--cert=" + certificates.certificate("alice"),
+                            "--key=" + certificates.key("alice"));
+            List<String> root = new ArrayList<>(alice);
+            root.add("--user=root:pw");
+            StringBuilder output = new StringBuilder();
+            for (String commandLine :
+                    List.of(
+                            "user add root:pw",
+                            "user add alice --no-password",
+                            "role add writer",
+                            "role grant-permission writer write hers",
+                            "user grant-role alice writer",
+                            "auth enable")) {
+                Exec.Result setup = run(Binaries.quorateEtcdctl(), alice, commandLine.split(" "));
+                assertEquals(0, setup.exitCode(), setup::stderr);
+            }
+            for (Path tool : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
+                for (List<String> identity : List.of(alice, root)) {
+                    for (String commandLine : List.of("put hers v", "put others v", "get hers")) {
+                        Exec.Result result = run(tool, identity, commandLine.split(" "));
+                        output.append(result.exitCode()).append(result.stdout());
+                        output.append(result.stderr().replaceAll("(?m)^\\{.*\\R", ""));
+                    }
+                }
+            }
+            responses.add(output.toString());
+        }
+        assertTrue(responses.getFirst().contains("permission denied"), responses::getFirst);
+        assertEquals(responses.getFirst(), responses.getLast());
+    }
+
+    /** A member that is killed leaves its socket, which the next start replaces, and no more. */
+    @Test
+    @Tag("TL-17")
+    void killedMemberLeavesOnlyItsSocketFile() throws Exception {
+        Certificates certificates = new Certificates(members.newDirectory("keys"));
+        certificates.issue("localhost");
+        Path temporary = Files.createDirectory(sockets.resolve("tmp"));
+        Path file = sockets.resolve("localhost");
+        String url = "unixs://" + file;
+        Member member =
+                members.create(
+                        "ours",
+                        Binaries.quorate(),
+                        "--listen-client-urls=" + url,
+                        "--advertise-client-urls=" + url,
+                        "--cert-file=" + certificates.certificate("localhost"),
+                        "--key-file=" + certificates.key("localhost"));
+        member.withEnv("QUORATE_JAVA_OPTS", "-Djava.io.tmpdir=" + temporary);
+        List<String> connectionFlags =
+                List.of("--endpoints=" + url, "--cacert=" + certificates.ca());
+        for (int attempt = 0; attempt < 2; attempt++) {
+            member.start();
+            assertEquals(
+                    0, run(Binaries.quorateEtcdctl(), connectionFlags, "put", "k", "v").exitCode());
+            try (Stream<Path> leftovers = Files.list(temporary)) {
+                assertEquals(List.of(), leftovers.toList());
+            }
+            member.kill();
+        }
+        assertTrue(Files.exists(file));
+    }
+
+    /** A write, a stream and the member's own view of where it is. */
+    private static void assertBothToolsAgree(List<String> connectionFlags) {
+        for (List<String> args :
+                List.of(
+                        List.of("put", "key", "value"),
+                        List.of("get", "key"),
+                        List.of("member", "list", "-w", "fields"),
+                        List.of("snapshot", "save", "/nonexistent/x"),
+                        List.of("endpoint", "health"))) {
+            List<String> responses = new ArrayList<>();
+            for (Path tool : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
+                Exec.Result result = run(tool, connectionFlags, args.toArray(String[]::new));
+                assertEquals(
+                        args.getFirst().equals("snapshot") ? 5 : 0,
+                        result.exitCode(),
+                        result::stderr);
+                responses.add(result.stdout().replaceAll("took = [^ \n]*|\"RaftTerm\" : \\d+", ""));
+            }
+            assertEquals(responses.get(0), responses.get(1));
+        }
+    }
+
+    private static Exec.Result run(Path tool, List<String> connectionFlags, String... args) {
+        List<String> command = new ArrayList<>(List.of(tool.toString()));
+        command.addAll(connectionFlags);
+        command.addAll(List.of("--command-timeout=30s", "--dial-timeout=30s"));
+        command.addAll(List.of(args));
+        return Exec.run(command, Map.of(), "");
+    }
+
+    private static String getVersionOverSocket(Path file) throws IOException {
+        try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+            channel.connect(UnixDomainSocketAddress.of(file));
+            channel.write(
+                    StandardCharsets.US_ASCII.encode(
+                            "GET /version HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"));
+            ByteArrayOutputStream response = new ByteArrayOutputStream();
+            ByteBuffer buffer = ByteBuffer.allocate(4096);
+            while (channel.read(buffer) >= 0) {
+                response.write(buffer.array(), 0, buffer.position());
+                buffer.clear();
+            }
+            return response.toString(StandardCharsets.US_ASCII);
+        }
+    }
+
+    @Test
+    @Tag("FL-10")
+    void separateHttpPortSplitsGrpcAndHttpTraffic() throws Exception {
+        for (var server : servers().entrySet()) {
+            int http = Member.freePort();
+            Member member =
+                    members.start(
+                            server.getKey(),
+                            server.getValue(),
+                            "--listen-client-http-urls=http://127.0.0.1:" + http);
+            List<String> grpcPort = List.of("--endpoints=" + member.endpoint());
+            List<String> httpPort = List.of("--endpoints=127.0.0.1:" + http);
+            assertEquals(0, run(Binaries.etcdctl37(), grpcPort, "put", "k", "v").exitCode());
+            // etcdctl retries until the timeout.
+            String[] put = {"put", "k", "v", "--command-timeout=5s", "--dial-timeout=5s"};
+            assertNotEquals(0, run(Binaries.etcdctl37(), httpPort, put).exitCode());
+            for (String path : List.of("/version", "/health", "/metrics", "/debug/vars")) {
+                assertTrue(httpGet(http, path).startsWith("HTTP/1.1 200 OK\r\n"), path);
+                // Nobody answers by HTTP/1.1; etcd says good-bye by HTTP/2 first.
+                assertFalse(httpGet(member.clientPort(), path).contains("HTTP/1.1"), path);
+            }
+            String url = "http://127.0.0.1:" + http + "/v3/kv/range";
+            List<String> json = List.of("curl", "-s", url, "-d", "{\"key\":\"aw==\"}");
+            String body = Exec.run(json, Map.of(), "").stdout();
+            assertTrue(body.contains("\"value\":\"dg==\""), body);
+            member.awaitLog("\"traffic\":\"grpc\"");
+            member.awaitLog("\"traffic\":\"http\"");
+        }
+    }
+
+    private static String httpGet(int port, String path) throws IOException {
+        try (Socket socket = new Socket("127.0.0.1", port)) {
+            socket.getOutputStream()
+                    .write(
+                            ("GET " + path + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
+                                    .getBytes(StandardCharsets.US_ASCII));
+            InputStream response = socket.getInputStream();
+            return new String(response.readAllBytes(), StandardCharsets.ISO_8859_1);
+        } catch (IOException reset) {
+            return "";
+        }
+    }
+
+    @Test
+    @Tag("FL-10")
+    void sameUrlForGrpcAndHttpListenersIsRejected() {
+        for (var server : servers().entrySet()) {
+            Member member = members.create(server.getKey(), server.getValue());
+            String url = "http://" + member.endpoint();
+            member.addFlags("--listen-client-http-urls=" + url).launch();
+            assertEquals(1, member.awaitExit(), member::diagnostics);
+            String expected =
+                    "cannot bind both --listen-client-urls and --listen-client-http-urls on the"
+                            + " same url "
+                            + url;
+            assertTrue(member.log().contains(expected), member::diagnostics);
+        }
+    }
+
+    /** All ports of a member: another one is started on the very same. */
+    @Test
+    @Tag("FL-24")
+    void reusePortRequiresFlagOnBothMembers() {
+        for (var server : servers().entrySet()) {
+            String name = server.getKey();
+            Member first = members.start(name, server.getValue(), "--socket-reuse-port");
+            List<String> urls =
+                    List.of(
+                            "--listen-client-urls=http://127.0.0.1:" + first.clientPort(),
+                            "--advertise-client-urls=http://127.0.0.1:" + first.clientPort(),
+                            "--listen-peer-urls=" + first.peerUrl());
+            Member second =
+                    members.start(
+                            name + "-2", server.getValue(), with(urls, "--socket-reuse-port"));
+            assertTrue(first.isAlive() && second.isAlive());
+            Member third = members.create(name + "-3", server.getValue(), with(urls));
+            third.launch();
+            assertEquals(1, third.awaitExit(), third::diagnostics);
+            assertTrue(third.log().contains("bind: address already in use"), third::diagnostics);
+        }
+    }
+
+    private static String[] with(List<String> flags, String... extra) {
+        List<String> combined = new ArrayList<>(flags);
+        combined.addAll(List.of(extra));
+        return combined.toArray(String[]::new);
+    }
+}

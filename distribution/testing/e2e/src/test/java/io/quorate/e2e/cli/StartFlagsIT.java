@@ -1,0 +1,204 @@
+package io.quorate.e2e.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.proto.CompactionRequest;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.EtcdClient;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Flags whose effect is seen at the start of a process, ours beside a real etcd. */
+@Timeout(300)
+final class StartFlagsIT {
+    private static final String DEFRAGMENTED = "finished defragmenting directory";
+    private static final String SKIPPED = "Skipping defragmentation";
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private static Map<String, Path> servers() {
+        return Map.of("real", Binaries.etcd37(), "ours", Binaries.quorate());
+    }
+
+    @Test
+    @Tag("FL-98")
+    void bootstrapDefragRunsOnlyAboveThreshold() {
+        for (var server : servers().entrySet()) {
+            Member member = members.start(server.getKey(), server.getValue());
+            fill(member, 40, 512 << 10);
+            // Our log is left behind by the state at the end: what is deleted later is garbage.
+            member.stop();
+            member.start();
+            deleteAll(member);
+            member.stop();
+            member.addFlags("--bootstrap-defrag-threshold-megabytes=1000").start();
+            member.stop();
+            assertTrue(member.log().contains(SKIPPED), member::diagnostics);
+            assertTrue(!member.log().contains(DEFRAGMENTED), member::diagnostics);
+            long before = stateSize(member);
+            member.addFlags("--bootstrap-defrag-threshold-megabytes=5").start();
+            assertTrue(member.log().contains(DEFRAGMENTED), member::diagnostics);
+            // What it left behind is removed while it serves.
+            member.stop();
+            assertTrue(stateSize(member) < before, () -> before + member.diagnostics());
+        }
+    }
+
+    private static void fill(Member member, int values, int bytes) {
+        try (EtcdClient client = new EtcdClient(member)) {
+            KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(client.channel);
+            ByteString value = ByteString.copyFrom(new byte[bytes]);
+            for (int i = 0; i < values; i++) {
+                kv.put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("k" + i))
+                                .setValue(value)
+                                .build());
+            }
+        }
+    }
+
+    private static void deleteAll(Member member) {
+        try (EtcdClient client = new EtcdClient(member)) {
+            KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(client.channel);
+            long revision =
+                    kv.deleteRange(
+                                    DeleteRangeRequest.newBuilder()
+                                            .setKey(ByteString.copyFromUtf8("k"))
+                                            .setRangeEnd(ByteString.copyFromUtf8("l"))
+                                            .build())
+                            .getHeader()
+                            .getRevision();
+            kv.compact(
+                    CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
+        }
+    }
+
+    /** The bytes of the state alone: in one file in etcd, below a folder of this name in ours. */
+    private static long stateSize(Member member) {
+        Path state = member.dataDir().resolve("member").resolve("state");
+        Path directory =
+                Files.exists(state) ? state : member.dataDir().resolve("member").resolve("snap");
+        try (Stream<Path> files = Files.walk(directory)) {
+            return files.filter(Files::isRegularFile)
+                    .mapToLong(file -> file.toFile().length())
+                    .sum();
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** etcd locks its database, we lock all. */
+    @Test
+    @Tag("FL-13")
+    void mlockFlagLocksMemory() throws IOException {
+        assumeTrue(mayLockMemory(), "this process may not lock memory");
+        for (var server : servers().entrySet()) {
+            Member member = members.start(server.getKey(), server.getValue(), "--memory-mlock");
+            // In this order: both grow.
+            long resident = kilobytes(member.pid(), "VmRSS");
+            long locked = kilobytes(member.pid(), "VmLck");
+            assertTrue(locked > 0, member::diagnostics);
+            if (server.getKey().equals("real")) continue;
+            assertTrue(locked >= resident, () -> locked + " locked of " + resident);
+        }
+    }
+
+    private static boolean mayLockMemory() throws IOException {
+        String effective =
+                Files.readAllLines(Path.of("/proc/self/status")).stream()
+                        .filter(line -> line.startsWith("CapEff:"))
+                        .findFirst()
+                        .orElse("CapEff:\t0")
+                        .substring(8);
+        return (Long.parseUnsignedLong(effective, 16) >>> 14 & 1) != 0;
+    }
+
+    private static long kilobytes(long pid, String name) throws IOException {
+        return Files.readAllLines(Path.of("/proc/" + pid + "/status")).stream()
+                .filter(line -> line.startsWith(name + ":"))
+                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
+                .findFirst()
+                .orElse(0);
+    }
+
+    @Test
+    @Tag("FL-86")
+    @Tag("FL-87")
+    void fullLogIsRotatedToTimestampedFile() throws IOException {
+        for (var server : servers().entrySet()) {
+            Path directory = members.newDirectory("logs");
+            Path file = directory.resolve("etcd.log");
+            Files.write(file, new byte[1 << 20]);
+            Member member =
+                    members.start(
+                            server.getKey(),
+                            server.getValue(),
+                            "--log-outputs=stderr," + file,
+                            "--enable-log-rotation",
+                            "--log-rotation-config-json={\"maxsize\":1}");
+            member.stop();
+            try (Stream<Path> files = Files.list(directory)) {
+                List<String> names =
+                        files.map(path -> path.getFileName().toString()).sorted().toList();
+                assertEquals(2, names.size(), names::toString);
+                assertTrue(
+                        names.get(0)
+                                .matches(
+                                        "etcd-\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\d\\.\\d{3}\\.log"),
+                        names::toString);
+                assertEquals("etcd.log", names.get(1));
+            }
+            assertTrue(Files.readString(file).contains("ready to serve client requests"));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '\'',
+            value = {
+                "default | {} | --log-outputs requires a single file path when"
+                        + " --log-rotate-config-json is defined",
+                "a.log,b.log | {} | --log-outputs requires a single file path when",
+                "a.log | {] | improperly formatted log rotation config: ",
+                "a.log | {\"maxsize\":\"1\"} | invalid log rotation config: ",
+            })
+    @Tag("FL-86")
+    @Tag("FL-87")
+    void invalidLogRotationConfigIsRejected(String outputs, String json, String expected) {
+        for (var server : servers().entrySet()) {
+            Member member =
+                    members.create(
+                            server.getKey(),
+                            server.getValue(),
+                            "--log-outputs=" + outputs,
+                            "--enable-log-rotation",
+                            "--log-rotation-config-json=" + json);
+            member.launch();
+            assertEquals(1, member.awaitExit(), member::diagnostics);
+            assertTrue(member.log().contains(expected), member::diagnostics);
+        }
+    }
+}

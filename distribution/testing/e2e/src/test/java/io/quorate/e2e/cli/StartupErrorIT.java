@@ -1,0 +1,423 @@
+package io.quorate.e2e.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.EtcdClient;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.spi.ToolProvider;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+
+/**
+ * What a process does that is started wrongly: its exit code and words, which are etcd's wherever
+ * etcd has the same case, and that no data is touched.
+ */
+public final class StartupErrorIT {
+    @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    @Tag("EX-01")
+    @Tag("FL-03")
+    void unparsableFlagsExitWithCodeTwoAndGoMessages() throws IOException {
+        assertBothFail(2, "flag provided but not defined: -no-such-flag", "--no-such-flag");
+        assertBothFail(
+                2,
+                "invalid value \"abc\" for flag -heartbeat-interval: parse error",
+                "--heartbeat-interval=abc");
+        assertBothFail(2, "flag needs an argument: -snapshot-count", "--snapshot-count");
+        assertBothFail(
+                2,
+                "invalid boolean value \"maybe\" for -pre-vote: parse error",
+                "--pre-vote=maybe");
+        assertBothFail(
+                2,
+                "parse \"127.0.0.1:2379\": first path segment in URL cannot contain colon",
+                "--listen-client-urls=127.0.0.1:2379");
+    }
+
+    @Test
+    @Tag("EX-01")
+    @Tag("EX-02")
+    @Tag("CF-08")
+    @Tag("CF-10")
+    void invalidValuesExitWithCodeOneAndEtcdMessages() throws IOException {
+        assertBothFail(1, "\\\"foo\\\" is not a valid flag", "foo");
+        assertBothFail(
+                1,
+                "expected IP in URL for binding (http://nohost.example:2379)",
+                "--listen-client-urls=http://nohost.example:2379");
+        assertBothFail(
+                1,
+                "--election-timeout[1000ms] should be at least as 5 times as"
+                        + " --heartbeat-interval[500ms]",
+                "--heartbeat-interval=500");
+    }
+
+    @Test
+    @Tag("EX-04")
+    @Tag("EX-05")
+    void initialClusterWithoutThisMemberIsRejected() throws IOException {
+        assertBothFail(
+                1,
+                "couldn't find local name \\\"other\\\" in the initial cluster configuration",
+                "--name=other");
+        assertBothFail(
+                1,
+                " but missing from --initial-advertise-peer-urls=http://127.0.0.1:1"
+                        + " (resolved urls: ",
+                "--initial-advertise-peer-urls=http://127.0.0.1:1");
+    }
+
+    @Test
+    @Tag("CF-01")
+    @Tag("CF-07")
+    void invalidConfigFilesAreRejected() throws IOException {
+        Path directory = members.newDirectory("config");
+        Path missing = directory.resolve("missing.yml");
+        assertBothFail(
+                1, "open " + missing + ": no such file or directory", "--config-file=" + missing);
+        // The rest of these texts names Go's types; ours names the file and the line.
+        Path wrongType =
+                Files.writeString(directory.resolve("type.yml"), "heartbeat-interval: no\n");
+        assertBothFail(1, "error unmarshaling JSON: ", "--config-file=" + wrongType);
+        Path variables = Files.writeString(directory.resolve("env"), "ETCD_NAME=\"x\"\n");
+        assertBothFail(1, "error unmarshaling JSON: ", "--config-file=" + variables);
+        Path broken = Files.writeString(directory.resolve("broken.yml"), "name: [\n");
+        assertBothFail(1, "error converting YAML to JSON: yaml: ", "--config-file=" + broken);
+    }
+
+    @Test
+    @Tag("EN-02")
+    void variableConflictingWithFlagIsRejected() throws IOException {
+        String expectedMessage =
+                "conflicting environment variable is shadowed by corresponding command-line flag"
+                        + " (either unset environment variable or disable flag)";
+        for (Path program : List.of(Binaries.quorate(), Binaries.etcd37())) {
+            assertStartFails(
+                    program, 1, expectedMessage, Map.of("ETCD_NAME", "x"), List.of("--name=m1"));
+        }
+    }
+
+    @Test
+    void unsupportedFeatureGateIsRejected() throws IOException {
+        assertStartFails(
+                Binaries.quorate(),
+                1,
+                "feature gate PriorityRequest is not supported by this release yet;",
+                Map.of(),
+                List.of("--feature-gates=PriorityRequest=true"));
+    }
+
+    @Test
+    @Tag("EX-01")
+    @Tag("EX-10")
+    void addressInUseFailsStartup() throws IOException {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String address = "127.0.0.1:" + taken.getLocalPort();
+            String expectedMessage = "listen tcp " + address + ": bind: address already in use";
+            assertBothFail(
+                    1,
+                    expectedMessage,
+                    "--listen-client-urls=http://" + address,
+                    "--advertise-client-urls=http://" + address);
+            assertBothFail(1, expectedMessage, "--listen-peer-urls=http://" + address);
+        }
+    }
+
+    @Test
+    @Tag("SE-53")
+    void lowFileDescriptorLimitFailsStartup() throws IOException {
+        String expectedMessage =
+                "file descriptor limit of etcd process is too low; please set higher";
+        for (Path program : List.of(Binaries.etcd37(), Binaries.quorate())) {
+            List<String> command = new ArrayList<>();
+            command.addAll(List.of("sh", "-c", "ulimit -n 150; exec \"$0\" \"$@\""));
+            command.add(program.toString());
+            command.addAll(validFlags(members.newDirectory("refused")));
+            Exec.Result result = Exec.run(command, Map.of(), "");
+            assertEquals(1, result.exitCode(), result::stderr);
+            assertTrue(result.stderr().contains(expectedMessage), result::stderr);
+        }
+    }
+
+    @Test
+    @Tag("SE-41")
+    void largeRequestLimitLogsWarning() {
+        String flag = "--max-request-bytes=" + ((10 << 20) + 1);
+        for (Path program : List.of(Binaries.etcd37(), Binaries.quorate())) {
+            Member member = members.start("large", program, flag);
+            String expectedMessage = "\"msg\":\"exceeded recommended request limit\",";
+            assertTrue(member.log().contains(expectedMessage), member::diagnostics);
+        }
+    }
+
+    /** As etcd does, the second waits and says so, and serves when the first is gone. */
+    @Test
+    void secondProcessWaitsForDataDirectoryLock() {
+        Member owner = members.start("owner", Binaries.quorate());
+        put(owner, "kept");
+        Member second =
+                members.create("second", Binaries.quorate(), "--data-dir=" + owner.dataDir());
+        second.launch();
+        awaitLog(second, "is in use by another process, which holds the lock on LOCK");
+        put(owner, "kept on");
+        assertFalse(second.log().contains("ready to serve client requests"), second::diagnostics);
+        owner.kill();
+        assertEquals(List.of("kept", "kept on"), keys(second));
+        assertEquals(128 + 15, second.stop(), second::diagnostics);
+        owner.start();
+        assertEquals(List.of("kept", "kept on"), keys(owner));
+    }
+
+    private static void awaitLog(Member member, String expectedMessage) {
+        for (int polls = 0; !member.log().contains(expectedMessage); polls++) {
+            assertFalse(member.exitsWithin(200, TimeUnit.MILLISECONDS), member::diagnostics);
+            assertTrue(
+                    polls < 300, () -> "does not say: " + expectedMessage + member.diagnostics());
+        }
+    }
+
+    @Test
+    void dataOfAnotherPluginIsRejectedUnchanged() throws IOException {
+        Member member = members.start("file", Binaries.quorate());
+        put(member, "kept");
+        member.stop();
+        Map<String, Long> before = checksums(member.dataDir());
+        assertFalse(before.isEmpty());
+        assertStartFails(
+                Binaries.quorate(),
+                1,
+                "memory",
+                Map.of(),
+                List.of(
+                        "--data-dir=" + member.dataDir(),
+                        "--storage-log=memory",
+                        "--storage-state=memory"));
+        assertEquals(before, checksums(member.dataDir()));
+        member.start();
+        assertEquals(List.of("kept"), keys(member));
+    }
+
+    @Test
+    void etcdDataDirectoryIsRejectedUnchanged() throws IOException {
+        Member etcd = members.start("etcd", Binaries.etcd37());
+        put(etcd, "kept");
+        etcd.stop();
+        Map<String, Long> before = checksums(etcd.dataDir());
+        assertStartFails(
+                Binaries.quorate(),
+                1,
+                "was written by etcd; this server has a format of its own",
+                Map.of(),
+                List.of("--data-dir=" + etcd.dataDir()));
+        assertEquals(before, checksums(etcd.dataDir()));
+        etcd.start();
+        assertEquals(List.of("kept"), keys(etcd));
+    }
+
+    @Test
+    void failedStartLeavesDataIntact() throws IOException {
+        Member member = members.start("member", Binaries.quorate());
+        put(member, "a");
+        put(member, "b");
+        member.kill();
+        Map<String, Long> before = checksums(member.dataDir());
+        String data = "--data-dir=" + member.dataDir();
+        assertStartFails(
+                Binaries.quorate(),
+                2,
+                "not defined: -nonsense",
+                Map.of(),
+                List.of(data, "--nonsense"));
+        assertStartFails(
+                Binaries.quorate(),
+                1,
+                "is not supported by this release yet",
+                Map.of(),
+                List.of(data, "--feature-gates=PriorityRequest=true"));
+        assertEquals(before, checksums(member.dataDir()));
+        member.start();
+        assertEquals(List.of("a", "b"), keys(member));
+    }
+
+    @Test
+    @Tag("T32")
+    void pluginErrorIsOneLineThatNamesTheJar() throws IOException {
+        Path plugins = members.newDirectory("plugins");
+        Path jar = buildPluginWithMissingNativeLibrary(plugins.resolve("acme"));
+        String dir = "--plugins-dir=" + plugins;
+        String line = lastLine(dir, "--storage-state=acme");
+        assertTrue(line.startsWith("{\"level\":\"fatal\""), line);
+        assertTrue(line.contains("\"msg\":\"failed to start\""), line);
+        assertTrue(line.contains(jar + ") cannot open the state store in "), line);
+        assertTrue(line.contains("UnsatisfiedLinkError: no acme-native in"), line);
+        assertFalse(line.contains("stacktrace"), line);
+        line = lastLine(dir, "--storage-state=acm");
+        assertTrue(line.contains("did you mean \\\"acme\\\"? Found: "), line);
+        line = lastLine(dir, "--storage-setting=file.state.cache-byte=1MiB");
+        assertTrue(line.contains("(did you mean \\\"cache-bytes\\\"?); it has: "), line);
+        Files.createDirectories(plugins.resolve("twin"));
+        Files.copy(jar, plugins.resolve("twin/twin.jar"));
+        line = lastLine(dir);
+        assertTrue(line.contains("two storage plugins are called \\\"acme\\\": " + jar), line);
+    }
+
+    /** What a start says last, which ends with 1 by itself and prints no stack trace. */
+    private String lastLine(String... flags) throws IOException {
+        List<String> command = new ArrayList<>(List.of(Binaries.quorate().toString()));
+        command.addAll(validFlags(members.newDirectory("refused")));
+        command.addAll(List.of(flags));
+        Exec.Result result = Exec.run(command, Map.of(), "");
+        assertEquals(1, result.exitCode(), result::stderr);
+        assertFalse(result.stderr().contains("\n\tat "), result::stderr);
+        return result.stderr().lines().reduce("", (before, line) -> line);
+    }
+
+    /** Compiled against the server that it is for, as a vendor's would be. */
+    public static Path buildPluginWithMissingNativeLibrary(Path directory) throws IOException {
+        Path sources = Files.createDirectories(directory.resolveSibling(".build"));
+        Path module =
+                Files.writeString(
+                        sources.resolve("module-info.java"),
+                        """
+                        module com.acme {
+                            requires io.quorate.spi.storage;
+                            provides io.quorate.spi.storage.StorageProvider with com.acme.Provider;
+                        }
+                        """);
+        Path type =
+                Files.writeString(
+                        sources.resolve("Provider.java"),
+                        """
+                        package com.acme;
+                        import io.quorate.spi.storage.*;
+                        import java.util.Set;
+                        public final class Provider implements StorageProvider {
+                            public String name() { return "acme"; }
+                            public String description() { return "a test"; }
+                            public int spiMajor() { return SPI_MAJOR; }
+                            public Set<Part> parts() { return Set.of(Part.STATE); }
+                            public Capabilities capabilities() { return new Capabilities(1, 1, 1, true, true); }
+                            public RaftLog openLog(StorageEnv env) { return null; }
+                            public StateStore openState(StorageEnv env) { System.loadLibrary("acme-native"); return null; }
+                        }
+                        """);
+        Path classes = sources.resolve("classes");
+        String lib = Binaries.home().resolve("lib").toString();
+        runJdkTool(
+                "javac", "-p", lib, "-d", classes.toString(), module.toString(), type.toString());
+        Path jar = Files.createDirectories(directory).resolve("acme.jar");
+        runJdkTool("jar", "--create", "--file", jar.toString(), "-C", classes.toString(), ".");
+        return jar;
+    }
+
+    public static void runJdkTool(String name, String... arguments) {
+        ToolProvider tool = ToolProvider.findFirst(name).orElseThrow();
+        assertEquals(0, tool.run(System.out, System.err, arguments));
+    }
+
+    /** Both servers must end with that code and say those words. */
+    private void assertBothFail(int exitCode, String expectedMessage, String... flags)
+            throws IOException {
+        assertStartFails(Binaries.etcd37(), exitCode, expectedMessage, Map.of(), List.of(flags));
+        assertStartFails(Binaries.quorate(), exitCode, expectedMessage, Map.of(), List.of(flags));
+    }
+
+    /** Later flags win over the right ones before them; a good start would run into the limit. */
+    private void assertStartFails(
+            Path program,
+            int exitCode,
+            String expectedMessage,
+            Map<String, String> environment,
+            List<String> flags)
+            throws IOException {
+        Path directory = members.newDirectory("refused");
+        List<String> command = new ArrayList<>(List.of(program.toString()));
+        boolean usesConfigFile = flags.stream().anyMatch(flag -> flag.startsWith("--config-file"));
+        if (!usesConfigFile) command.addAll(validFlags(directory));
+        command.addAll(flags);
+        Exec.Result result = Exec.run(command, environment, "");
+        String output = result.stdout() + result.stderr();
+        assertEquals(exitCode, result.exitCode(), () -> command + "\n" + output);
+        assertTrue(
+                result.stderr().contains(expectedMessage),
+                () -> command + " does not say\n" + expectedMessage + "\nbut\n" + output);
+        if (program.equals(Binaries.quorate())) {
+            assertEquals(Map.of(), checksums(directory), "a refused start leaves nothing behind");
+        }
+    }
+
+    private static List<String> validFlags(Path directory) {
+        String client = "http://127.0.0.1:" + Member.freePort();
+        String peer = "http://127.0.0.1:" + Member.freePort();
+        return List.of(
+                "--name=m1",
+                "--data-dir=" + directory.resolve("data"),
+                "--listen-client-urls=" + client,
+                "--advertise-client-urls=" + client,
+                "--listen-peer-urls=" + peer,
+                "--initial-advertise-peer-urls=" + peer,
+                "--initial-cluster=m1=" + peer);
+    }
+
+    private static void put(Member member, String key) {
+        try (EtcdClient client = new EtcdClient(member)) {
+            client.kvBlocking
+                    .withDeadlineAfter(60, TimeUnit.SECONDS)
+                    .withWaitForReady()
+                    .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build());
+        }
+    }
+
+    private static List<String> keys(Member member) {
+        ByteString nul = ByteString.copyFrom(new byte[] {0});
+        try (EtcdClient client = new EtcdClient(member)) {
+            return client
+                    .kvBlocking
+                    .withDeadlineAfter(60, TimeUnit.SECONDS)
+                    .withWaitForReady()
+                    .range(RangeRequest.newBuilder().setKey(nul).setRangeEnd(nul).build())
+                    .getKvsList()
+                    .stream()
+                    .map(kv -> kv.getKey().toStringUtf8())
+                    .toList();
+        }
+    }
+
+    /** The files below a folder, each with a checksum of its bytes. */
+    private static Map<String, Long> checksums(Path directory) throws IOException {
+        Map<String, Long> files = new TreeMap<>();
+        try (Stream<Path> paths = Files.walk(directory)) {
+            for (Path path : paths.filter(Files::isRegularFile).toList()) {
+                CRC32C checksum = new CRC32C();
+                checksum.update(Files.readAllBytes(path));
+                files.put(directory.relativize(path).toString(), checksum.getValue());
+            }
+        }
+        return files;
+    }
+}

@@ -1,0 +1,153 @@
+package io.quorate.e2e.clients;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.client.connection.ClientTlsConfig;
+import io.quorate.api.client.connection.ConnectionException;
+import io.quorate.api.client.connection.ConnectionException.Reason;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Certificates;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/** The Java client and etcdctl name the cause of a failed connection, to etcd and to Quorate. */
+@Timeout(300)
+final class ConnectionErrorsIT {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    @RegisterExtension static final Members SHARED = Members.perClass();
+    @RegisterExtension final Members members = Members.perTest();
+
+    private static Certificates certificates;
+
+    @BeforeAll
+    static void issue() throws Exception {
+        certificates = new Certificates(SHARED.newDirectory("keys"));
+        certificates.issue("good");
+        certificates.issueExpired("expired");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void eachFailureIsReportedWithItsReason(boolean useQuorate) throws Exception {
+        Path directory = members.newDirectory("served");
+        serve("good", directory);
+        Member member = members.create("a", useQuorate ? Binaries.quorate() : Binaries.etcd37());
+        String port = ":" + member.clientPort();
+        String https = "https://127.0.0.1" + port;
+        String plain = "127.0.0.1:" + Member.freePort();
+        member.addFlags(
+                        "--listen-client-urls",
+                        https + ",https://127.0.0.2" + port + ",http://" + plain)
+                .addFlags("--cert-file", directory.resolve("cert").toString())
+                .addFlags("--key-file", directory.resolve("key").toString())
+                .addFlags("--client-cert-auth", "--trusted-ca-file", certificates.ca())
+                .start();
+        ClientTlsConfig validTls = mutual("good", "good");
+        try (Client client = client(https, validTls)) {
+            client.kv().put("k", "v");
+        }
+
+        assertFails(
+                Reason.UNREACHABLE, "refused", "https://127.0.0.1:" + Member.freePort(), validTls);
+        assertFails(Reason.INVALID_TLS_FILES, "does not match", https, mutual("good", "expired"));
+        ClientTlsConfig wrongCa =
+                ClientTlsConfig.trusting(Path.of(certificates.certificate("expired")));
+        assertFails(Reason.UNKNOWN_AUTHORITY, "signed by unknown authority", https, wrongCa);
+        assertFails(
+                Reason.HOST_NAME_MISMATCH, "not 127.0.0.2", "https://127.0.0.2" + port, validTls);
+        // The server's alert races with the client's next write.
+        for (int i = 0; i < 10; i++) {
+            assertFails(
+                    Reason.CLIENT_CERTIFICATE_MISSING,
+                    "",
+                    https,
+                    ClientTlsConfig.trusting(Path.of(certificates.ca())));
+            assertFails(
+                    Reason.CLIENT_CERTIFICATE_REJECTED, "", https, mutual("expired", "expired"));
+        }
+        assertFails(Reason.SERVER_WITHOUT_TLS, "", "https://" + plain, validTls);
+        assertFails(Reason.CLIENT_WITHOUT_TLS, "", "http://127.0.0.1" + port, validTls);
+        if (useQuorate) etcdctlPrintsTheCauseBeforeItsUsualLastLine(https);
+        serve("expired", directory);
+        // Without SNI, etcd keeps presenting the certificate that it started with.
+        assertFails(
+                Reason.CERTIFICATE_EXPIRED, "has expired", "https://localhost" + port, validTls);
+    }
+
+    private static void etcdctlPrintsTheCauseBeforeItsUsualLastLine(String endpoint) {
+        String etcdctl = Binaries.quorateEtcdctl().toString();
+        List<String> command =
+                List.of(
+                        etcdctl,
+                        "--endpoints",
+                        endpoint,
+                        "--dial-timeout=60s",
+                        "--command-timeout=8s",
+                        "get",
+                        "k");
+        Exec.Result result = Exec.run(command, Map.of(), "");
+        List<String> lines = result.stderr().lines().toList();
+
+        assertEquals(1, result.exitCode(), result::stderr);
+        assertEquals(3, lines.size(), result::stderr);
+        assertTrue(
+                lines.getFirst().matches("etcdctl: connection to .*unknown authority.*--cacert.*"),
+                result::stderr);
+        assertTrue(
+                lines.get(1).matches("\\{.*DeadlineExceeded.*unknown authority.*"), result::stderr);
+        assertEquals("Error: context deadline exceeded", lines.getLast());
+    }
+
+    private static void serve(String name, Path directory) throws Exception {
+        var replace = StandardCopyOption.REPLACE_EXISTING;
+        Files.copy(Path.of(certificates.certificate(name)), directory.resolve("cert"), replace);
+        Files.copy(Path.of(certificates.key(name)), directory.resolve("key"), replace);
+    }
+
+    private static ClientTlsConfig mutual(String certificate, String key) {
+        return ClientTlsConfig.mutual(
+                Path.of(certificates.ca()),
+                Path.of(certificates.certificate(certificate)),
+                Path.of(certificates.key(key)));
+    }
+
+    private static Client client(String endpoint, ClientTlsConfig tls) {
+        return Client.connect(
+                ClientConfig.of(endpoint)
+                        .withTls(tls)
+                        .withTimeouts(TIMEOUT, TIMEOUT)
+                        .withRetries(0, Duration.ofMillis(1)));
+    }
+
+    private static void assertFails(
+            Reason reason, String cause, String endpoint, ClientTlsConfig tls) {
+        try (Client client = client(endpoint, tls)) {
+            var thrown = assertThrows(StatusRuntimeException.class, () -> client.kv().get("k"));
+            String message = thrown.getMessage();
+            var failure = assertInstanceOf(ConnectionException.class, thrown.getCause(), message);
+            assertEquals(reason, failure.reason(), message);
+            assertTrue(message.contains(cause) && message.endsWith(reason.nextStep()), message);
+        }
+    }
+}

@@ -1,0 +1,148 @@
+package io.quorate.e2e.clients;
+
+import static io.quorate.e2e.clients.JetcdScenario.await;
+import static io.quorate.e2e.clients.JetcdScenario.bytes;
+
+import io.etcd.jetcd.ByteSequence;
+import io.etcd.jetcd.KV;
+import io.etcd.jetcd.Lease;
+import io.etcd.jetcd.lease.LeaseGrantResponse;
+import io.etcd.jetcd.lease.LeaseKeepAliveResponse;
+import io.etcd.jetcd.lease.LeaseTimeToLiveResponse;
+import io.etcd.jetcd.options.LeaseOption;
+import io.etcd.jetcd.options.PutOption;
+import io.etcd.jetcd.support.CloseableClient;
+import io.etcd.jetcd.support.Observers;
+import io.etcd.jetcd.watch.WatchEvent;
+import io.etcd.jetcd.watch.WatchEvent.EventType;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/** jetcd's leases against our server and a real etcd. */
+public final class JetcdLeaseIT {
+    private static final ByteSequence A = bytes("a");
+    private static final ByteSequence B = bytes("b");
+    private static final LeaseOption WITH_KEYS = LeaseOption.builder().withAttachedKeys().build();
+    private static final long UNKNOWN = 0xdead;
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    @Tag("GS-18")
+    @Tag("LE-01")
+    @Tag("LE-04")
+    @Tag("LE-05")
+    @Tag("LE-06")
+    @Tag("LE-07")
+    @Tag("LE-10")
+    void grantAndRevokeMatchEtcd() throws Exception {
+        JetcdScenario.check(
+                members,
+                """
+                grant 60: 60
+                grant 0: 2
+                grant too long failed: OUT_OF_RANGE: etcdserver: too large lease TTL
+                its keys: some of 60, keys [a, b]
+                its keys, unasked: some of 60, keys []
+                keep alive: 60
+                one put anew: some of 60, keys [a]
+                revoke: 5
+                a: 0
+                b: 1
+                time to live: gone of 0, keys []
+                keep alive failed: etcdserver: requested lease not found
+                revoke again failed: NOT_FOUND: etcdserver: requested lease not found
+                revoke unknown failed: NOT_FOUND: etcdserver: requested lease not found
+                """,
+                JetcdLeaseIT::grantsAndRevokes);
+    }
+
+    public static void grantsAndRevokes(JetcdScenario scenario) {
+        Lease leases = scenario.client().getLeaseClient();
+        KV kv = scenario.client().getKVClient();
+        scenario.print("grant 60", leases.grant(60), LeaseGrantResponse::getTTL);
+        scenario.print("grant 0", leases.grant(0), LeaseGrantResponse::getTTL);
+        scenario.print("grant too long", leases.grant(9_000_000_001L), LeaseGrantResponse::getTTL);
+        long lease = scenario.lease();
+        PutOption attached = PutOption.builder().withLeaseId(lease).build();
+        await(kv.put(B, bytes("1"), attached));
+        await(kv.put(A, bytes("1"), attached));
+        scenario.print("its keys", leases.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::show);
+        scenario.print(
+                "its keys, unasked",
+                leases.timeToLive(lease, LeaseOption.DEFAULT),
+                JetcdLeaseIT::show);
+        scenario.print("keep alive", leases.keepAliveOnce(lease), LeaseKeepAliveResponse::getTTL);
+        await(kv.put(B, bytes("2")));
+        scenario.print("one put anew", leases.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::show);
+        scenario.print(
+                "revoke", leases.revoke(lease), response -> response.getHeader().getRevision());
+        scenario.print("a", kv.get(A), response -> response.getCount());
+        scenario.print("b", kv.get(B), response -> response.getCount());
+        scenario.print("time to live", leases.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::show);
+        scenario.print("keep alive", leases.keepAliveOnce(lease), LeaseKeepAliveResponse::getTTL);
+        scenario.print("revoke again", leases.revoke(lease), _ -> "done");
+        scenario.print("revoke unknown", leases.revoke(UNKNOWN), _ -> "done");
+    }
+
+    @Test
+    @Tag("LE-07")
+    @Tag("LE-10")
+    @Tag("WA-01")
+    void leaseExpiresOnlyAfterKeepAliveStops() throws Exception {
+        JetcdScenario.check(
+                members,
+                """
+                five answers: true
+                deleted: false, failed: false
+                kept: 1
+                left: DELETE 3
+                time to live: gone of 0, keys []
+                """,
+                JetcdLeaseIT::keepAliveThenExpire);
+    }
+
+    /** The fifth answer to jetcd, which asks thrice in a time to live, comes after that time. */
+    private static void keepAliveThenExpire(JetcdScenario scenario) throws Exception {
+        Lease leases = scenario.client().getLeaseClient();
+        KV kv = scenario.client().getKVClient();
+        long lease = await(leases.grant(10)).getID();
+        await(kv.put(A, bytes("1"), PutOption.builder().withLeaseId(lease).build()));
+        CompletableFuture<WatchEvent> deleted = scenario.event(A, EventType.DELETE);
+        CountDownLatch renewals = new CountDownLatch(5);
+        CompletableFuture<Throwable> failure = new CompletableFuture<>();
+        CloseableClient keepAlive =
+                leases.keepAlive(
+                        lease,
+                        Observers.<LeaseKeepAliveResponse>builder()
+                                .onNext(_ -> renewals.countDown())
+                                .onError(failure::complete)
+                                .build());
+        scenario.line("five answers: " + renewals.await(60, TimeUnit.SECONDS));
+        scenario.line("deleted: " + deleted.isDone() + ", failed: " + failure.isDone());
+        scenario.print("kept", kv.get(A), response -> response.getCount());
+        keepAlive.close();
+        scenario.print("left", deleted, event -> event.getEventType() + " " + revision(event));
+        scenario.print("time to live", leases.timeToLive(lease, WITH_KEYS), JetcdLeaseIT::show);
+    }
+
+    private static long revision(WatchEvent event) {
+        return event.getKeyValue().getModRevision();
+    }
+
+    /** All but the seconds that happen to be left; the keys come in no order. */
+    private static String show(LeaseTimeToLiveResponse response) {
+        return "%s of %d, keys %s"
+                .formatted(
+                        response.getTTL() < 0 ? "gone" : "some",
+                        response.getGrantedTTL(),
+                        response.getKeys().stream().map(ByteSequence::toString).sorted().toList());
+    }
+}

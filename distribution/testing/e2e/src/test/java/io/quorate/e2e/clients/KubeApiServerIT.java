@@ -1,0 +1,191 @@
+package io.quorate.e2e.clients;
+
+import static io.quorate.e2e.clients.KubeApiServer.CONFIG_MAPS;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.clients.KubeApiServer.Item;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Certificates;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * A real kube-apiserver on three members with mutual TLS, ours and then etcd's. The same seeded
+ * load runs on both while leaders are killed and the API server compacts. {@code
+ * src/test/sh/kubernetes.sh} runs it.
+ */
+@EnabledIfSystemProperty(named = "kube.apiserver", matches = ".+")
+final class KubeApiServerIT {
+    private static final int WRITERS = 8;
+    private static final int WRITES = Integer.getInteger("kube.writes", 40_000);
+    private static final int KILLS = Integer.getInteger("kube.kills", 6);
+    private static final long SEED = Long.getLong("kube.seed", new Random().nextLong());
+    private static final List<String> NAMES = List.of("a", "b", "c");
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    void apiServerLosesNothingAndEndsInSameStateAsOnEtcd() throws Exception {
+        System.out.println("-Dkube.seed=" + SEED);
+        Certificates certificates = new Certificates(members.newDirectory("keys"));
+        certificates.issue("member");
+        certificates.issueForJdk("apiserver");
+
+        List<String> quorate = run("ours", Binaries.quorate(), certificates);
+
+        assertEquals(run("etcd", Binaries.etcd37(), certificates), quorate);
+    }
+
+    /** Returns the objects that are there in the end. */
+    private List<String> run(String store, Path executable, Certificates certificates)
+            throws Exception {
+        Cluster cluster = cluster(executable, certificates);
+        String endpoints =
+                NAMES.stream()
+                        .map(name -> cluster.member(name).endpoint())
+                        .collect(Collectors.joining(","));
+        Path program = Path.of(System.getProperty("kube.apiserver"));
+        long startNanos = System.nanoTime();
+        try (var server =
+                new KubeApiServer(
+                        program, members.newDirectory("apiserver"), certificates, endpoints)) {
+            server.awaitReady();
+            System.out.printf(
+                    "%s: the API server is ready after %.1f s%n", store, seconds(startNanos));
+            Map<String, Item> confirmed = runWorkload(store, server, cluster);
+
+            // A list may come from the API server's cache; a single object is read from the store.
+            assertEquals(confirmed, server.list(KubeWriter.LABEL).items());
+            for (Item item : confirmed.values()) {
+                assertEquals(
+                        item,
+                        Item.of(server.call("GET", CONFIG_MAPS + "/" + item.name(), "").json()));
+            }
+            assertTrue(cluster.etcdctl("get", "any", "--rev=2").stderr().contains("compacted"));
+            cluster.awaitSameHash();
+            return confirmed.values().stream()
+                    .map(item -> item.name() + "=" + item.count())
+                    .toList();
+        } finally {
+            for (String name : NAMES) cluster.member(name).kill();
+        }
+    }
+
+    private Cluster cluster(Path executable, Certificates certificates) {
+        List<String> flags = new ArrayList<>();
+        for (String prefix : List.of("--", "--peer-")) {
+            flags.add(prefix + "cert-file=" + certificates.certificate("member"));
+            flags.add(prefix + "key-file=" + certificates.key("member"));
+            flags.add(prefix + "trusted-ca-file=" + certificates.ca());
+            flags.add(prefix + "client-cert-auth");
+        }
+        Cluster cluster =
+                new Cluster(members, executable)
+                        .withTls(
+                                "--cacert=" + certificates.ca(),
+                                "--cert=" + certificates.certificate("apiserver"),
+                                "--key=" + certificates.key("apiserver"));
+        for (String name : NAMES) cluster.withMember(name, flags.toArray(String[]::new));
+        return cluster.start();
+    }
+
+    /** Returns what was confirmed to the writers, once a watcher has seen the same. */
+    private static Map<String, Item> runWorkload(
+            String store, KubeApiServer server, Cluster cluster) throws Exception {
+        List<KubeWriter> writers =
+                IntStream.range(0, WRITERS)
+                        .mapToObj(i -> new KubeWriter(server, "w" + i, SEED + i))
+                        .toList();
+        KubeInformer informer = new KubeInformer(server);
+        int steps = WRITES / WRITERS / (KILLS + 1);
+        long startNanos = System.nanoTime();
+        for (int round = 0; round <= KILLS; round++) {
+            round(
+                    writers,
+                    steps,
+                    informer,
+                    round == 0 ? Optional.empty() : Optional.of(cluster.leader()));
+        }
+        double seconds = seconds(startNanos);
+
+        Map<String, Item> confirmed = new TreeMap<>();
+        for (KubeWriter writer : writers) confirmed.putAll(writer.confirmed);
+        cluster.await(() -> {
+            informer.poll();
+            return informer.items.equals(confirmed);
+        });
+        double[] millis =
+                writers.stream()
+                        .flatMap(writer -> writer.writeNanos.stream())
+                        .mapToDouble(nanos -> nanos / 1e6)
+                        .sorted()
+                        .toArray();
+        System.out.printf(
+                "%s: %d writes and %d kills in %.1f s; median %.1f ms, p99 %.0f ms, longest %.0f"
+                        + " ms; the watcher had %d events and %d lists%n",
+                store,
+                millis.length,
+                KILLS,
+                seconds,
+                millis[millis.length / 2],
+                millis[millis.length * 99 / 100],
+                millis[millis.length - 1],
+                informer.events,
+                informer.lists);
+        return confirmed;
+    }
+
+    /** The victim is killed, and started again, when a third of the round's writes are done. */
+    private static void round(
+            List<KubeWriter> writers, int steps, KubeInformer informer, Optional<Member> victim)
+            throws Exception {
+        CountDownLatch oneThirdDone = new CountDownLatch(writers.size() * steps / 3);
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            List<Future<?>> writing = new ArrayList<>();
+            for (KubeWriter writer : writers) {
+                writing.add(
+                        threads.submit(() -> {
+                            for (int i = 0; i < steps; i++) {
+                                writer.step();
+                                oneThirdDone.countDown();
+                            }
+                        }));
+            }
+            Future<?> watching =
+                    threads.submit(() -> {
+                        while (!writing.stream().allMatch(Future::isDone)) informer.poll();
+                    });
+            while (!oneThirdDone.await(1, TimeUnit.SECONDS) && !watching.isDone()) continue;
+            victim.ifPresent(Member::kill);
+            victim.ifPresent(Member::start);
+            for (Future<?> writer : writing) writer.get();
+            watching.get();
+        }
+    }
+
+    private static double seconds(long sinceNanos) {
+        return (System.nanoTime() - sinceNanos) / 1e9;
+    }
+}

@@ -1,0 +1,62 @@
+package io.quorate.e2e.clients;
+
+import static io.quorate.e2e.clients.KubeApiServer.get;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.clients.KubeApiServer.Item;
+import io.quorate.e2e.clients.KubeApiServer.Listing;
+
+import java.util.Map;
+
+/**
+ * Follows the config maps of all writers as a controller does, by a list and then by watches. Each
+ * event must be the next one of its object. For one thread.
+ */
+final class KubeInformer {
+    Map<String, Item> items;
+    int events;
+    int lists;
+
+    private final KubeApiServer server;
+    private String version;
+
+    KubeInformer(KubeApiServer server) {
+        this.server = server;
+        list();
+    }
+
+    private void list() {
+        Listing listing = server.list(KubeWriter.LABEL);
+        items = listing.items();
+        version = listing.version();
+        lists++;
+    }
+
+    /** Takes the events of a second. */
+    void poll() {
+        for (Object event : server.watch(KubeWriter.LABEL, version)) {
+            String type = (String) get(event, "type");
+            // The API server has built its cache anew, and tells its clients to do the same.
+            if (type.equals("ERROR")) list();
+            else apply(type, Item.of(get(event, "object")));
+        }
+    }
+
+    private void apply(String type, Item item) {
+        assertTrue(
+                Long.parseLong(item.version()) > Long.parseLong(version),
+                item + " after " + version);
+        version = item.version();
+        events++;
+        boolean deleted = type.equals("DELETED");
+        Item previous = deleted ? items.remove(item.name()) : items.put(item.name(), item);
+        String description = type + " " + item + " after " + previous;
+        assertEquals(type.equals("ADDED"), previous == null, description);
+        assertEquals(
+                previous == null ? 0 : previous.count() + (deleted ? 0 : 1),
+                item.count(),
+                description);
+    }
+}

@@ -1,0 +1,53 @@
+package io.quorate.e2e.clients;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.ProxyProcess;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The packages by which a kube-apiserver keeps its objects, against etcd, our member, and that
+ * member behind our proxy: they see the same. Skipped where their program was not built.
+ */
+@Timeout(300)
+final class KubernetesStorageIT {
+    @RegisterExtension final Members members = Members.perTest();
+
+    /** A cache answers lists that have to be fresh only when progress comes, behind all events. */
+    @Test
+    @Tag("GP-05")
+    @Tag("WA-25")
+    @Tag("WA-26")
+    void consistentListsAreServedFromWatchCacheAlsoThroughProxy() {
+        Path storage = Binaries.kubernetesStorage();
+        Member etcd = members.start("real", Binaries.etcd37());
+        String expected = session(storage, etcd.endpoint(), "/registry");
+        assertTrue(expected.contains(": 20 fallback=false success=true\n"), expected);
+        Member quorate = members.start("ours", Binaries.quorate());
+        assertEquals(expected, session(storage, quorate.endpoint(), "/registry"));
+        try (ProxyProcess proxy =
+                new ProxyProcess(Binaries.quorate(), quorate.endpoint(), List.of())) {
+            assertEquals(expected, session(storage, proxy.endpoint(), "/proxied"));
+        }
+    }
+
+    private static String session(Path storage, String endpoint, String root) {
+        List<String> command = List.of(storage.toString(), "http://" + endpoint, root);
+        Exec.Result result = Exec.run(command, Map.of(), "");
+        assertEquals(0, result.exitCode(), result::stderr);
+        return result.stdout();
+    }
+}

@@ -1,0 +1,105 @@
+package io.quorate.e2e.clients;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The npm package {@code etcd3} with its keys, transactions, watches, leases, locks, elections and
+ * maintenance calls, against our server and a real etcd: it sees the same. Skipped where there is
+ * no Node.js with npm, or where npm cannot install the package.
+ */
+final class NodeClientIT {
+    private static final Path SCRIPTS = Path.of("src", "test", "node").toAbsolutePath();
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    @Tag("GS-18")
+    @Tag("KV-32")
+    @Tag("TX-01")
+    @Tag("WA-01")
+    @Tag("WA-14")
+    @Tag("WA-15")
+    @Tag("LE-01")
+    @Tag("LE-07")
+    @Tag("LE-10")
+    @Tag("MA-10")
+    @Tag("MA-14")
+    void nodeClientOutputMatchesEtcd() {
+        Path directory = installClient();
+        String expected = session(directory, members.start("real", Binaries.etcd37()));
+        assertEquals(expected, session(directory, members.start("ours", Binaries.quorate())));
+    }
+
+    /** The script beside its packages. */
+    private static Path installClient() {
+        requireTool("node");
+        requireTool("npm");
+        Path directory = Path.of("target", "node").toAbsolutePath();
+        try {
+            Files.createDirectories(directory);
+            for (String name : List.of("package.json", "session.js")) {
+                Files.write(directory.resolve(name), Files.readAllBytes(SCRIPTS.resolve(name)));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        Exec.Result install =
+                Exec.run(
+                        List.of(
+                                "npm",
+                                "install",
+                                "--prefix",
+                                directory.toString(),
+                                "--no-audit",
+                                "--prefer-offline",
+                                "--fetch-retries=1",
+                                "--fetch-timeout=20000",
+                                "--no-fund",
+                                "--ignore-scripts"),
+                        Map.of(),
+                        "");
+        Assumptions.assumeTrue(
+                install.exitCode() == 0, () -> "npm cannot install etcd3: " + install.stderr());
+        return directory;
+    }
+
+    private static void requireTool(String name) {
+        boolean found;
+        try {
+            found = Exec.run(List.of(name, "--version"), Map.of(), "").exitCode() == 0;
+        } catch (UncheckedIOException e) {
+            found = false;
+        }
+        Assumptions.assumeTrue(found, "no " + name + " on the path; install Node.js with npm");
+    }
+
+    private static String session(Path directory, Member member) {
+        Exec.Result result =
+                Exec.run(
+                        List.of(
+                                "node",
+                                directory.resolve("session.js").toString(),
+                                "http://" + member.endpoint()),
+                        Map.of(),
+                        "");
+        assertEquals(0, result.exitCode(), result.stdout() + result.stderr());
+        return result.stdout();
+    }
+}

@@ -1,0 +1,119 @@
+package io.quorate.e2e.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Certificates;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.RawHttpConnection;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** Administrative commands under conditions that the sessions compared with etcd do not cover. */
+final class AdministrationIT {
+    @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    void alarmOfAnUnknownTypeCanBeDisarmed() throws Exception {
+        Member member = members.start("alarm", Binaries.quorate());
+        try (RawHttpConnection connection = new RawHttpConnection(member.clientPort())) {
+            connection.send(
+                    "POST",
+                    "/v3/maintenance/alarm",
+                    "",
+                    "{\"action\":1,\"memberID\":5,\"alarm\":7}");
+            assertEquals(200, connection.readHead().status());
+        }
+        assertEquals("memberID:5 alarm:7", etcdctl(member, "alarm", "disarm"));
+        assertEquals("", etcdctl(member, "alarm", "list"));
+    }
+
+    /** A location must not work for the first start and then make the data unreachable. */
+    @ParameterizedTest
+    @ValueSource(strings = {"member/wal", "", "member/snap", "member/state", "proxy"})
+    void walDirectoryInsideDataDirectoryIsRestartableOrRejected(String location) {
+        Member member = members.create("wal", Binaries.quorate());
+        member.addFlags("--wal-dir=" + member.dataDir().resolve(location));
+        if (List.of("member/snap", "member/state", "proxy").contains(location)) {
+            member.launch();
+            assertEquals(1, member.awaitExit(), member::diagnostics);
+            assertTrue(member.log().contains("name a separate"), member::diagnostics);
+            assertFalse(Files.exists(member.dataDir()));
+            return;
+        }
+        member.start();
+        etcdctl(member, "put", "key", "value");
+        member.kill();
+        member.start();
+        assertEquals("value", etcdctl(member, "get", "key", "--print-value-only"));
+    }
+
+    private static String etcdctl(Member member, String... args) {
+        List<String> command = new ArrayList<>(List.of(args));
+        command.addFirst(Binaries.quorateEtcdctl().toString());
+        command.addAll(List.of("--endpoints=" + member.endpoint(), "--command-timeout=60s"));
+        Exec.Result result = Exec.run(command, Map.of(), "");
+        assertEquals(0, result.exitCode(), result::stderr);
+        return result.stdout().strip();
+    }
+
+    @Test
+    void rootWithACertificatePromotesThroughAFollower() throws Exception {
+        Certificates certificates = new Certificates(members.newDirectory("keys"));
+        certificates.issue("root");
+        String[] tls = {
+            "--cert-file=" + certificates.certificate("root"),
+            "--key-file=" + certificates.key("root"),
+            "--trusted-ca-file=" + certificates.ca(),
+            "--client-cert-auth",
+            "--peer-auto-tls"
+        };
+        Cluster cluster =
+                new Cluster(members, Binaries.quorate())
+                        .withTls(
+                                "--cacert=" + certificates.ca(),
+                                "--cert=" + certificates.certificate("root"),
+                                "--key=" + certificates.key("root"))
+                        .withMember("a", tls)
+                        .withMember("b", tls)
+                        .start();
+        assertEquals(0, cluster.etcdctl("user", "add", "root", "--no-password").exitCode());
+        assertEquals(0, cluster.etcdctl("auth", "enable").exitCode());
+        Member learner = cluster.addLearner("c", tls);
+        String id =
+                cluster.etcdctl("member", "list")
+                        .stdout()
+                        .lines()
+                        .filter(line -> line.endsWith("true"))
+                        .findFirst()
+                        .orElseThrow()
+                        .split(",")[0];
+
+        // One of the two is a follower, and both must apply the leader's check.
+        for (String name : List.of("a", "b")) {
+            Exec.Result early = cluster.etcdctlAt(cluster.member(name), "member", "promote", id);
+            assertTrue(early.stderr().contains("in sync with leader"), early::stderr);
+        }
+        learner.start();
+        Member a = cluster.member("a");
+        boolean isLeader =
+                cluster.etcdctlAt(a, "endpoint", "status").stdout().contains(", true, false,");
+        Member follower = isLeader ? cluster.member("b") : a;
+        cluster.await(() -> cluster.etcdctlAt(follower, "member", "promote", id).exitCode() == 0);
+
+        assertFalse(cluster.etcdctlAt(follower, "member", "list").stdout().contains("true"));
+    }
+}

@@ -1,0 +1,359 @@
+package io.quorate.e2e.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.client.Client;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.history.WatchClient;
+import io.quorate.engine.checker.WatchValidator.Change;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+
+/** Clusters of processes, driven by the real etcdctl as the manuals of etcd tell. */
+@Timeout(600)
+final class ClusterIT {
+    private static final String LAST_KEY = "z/end";
+
+    @RegisterExtension final Members members = Members.perTest();
+    private final List<Client> clients = new ArrayList<>();
+
+    @AfterEach
+    void closeClients() {
+        clients.forEach(Client::close);
+    }
+
+    @Test
+    @Tag("CS-01")
+    @Tag("CL-09")
+    @Tag("CL-11")
+    @Tag("RC-09")
+    @Tag("RC-11")
+    @Tag("EX-03")
+    @Tag("FL-101")
+    @Tag("T24")
+    void survivesLeaderKillMemberReplacementAndForcedNewCluster() {
+        Cluster cluster =
+                new Cluster(members, Binaries.quorate())
+                        .withMember("a")
+                        .withMember("b")
+                        .withMember("c")
+                        .start();
+        Exec.Result table = cluster.etcdctl("member", "list", "-w", "table");
+        assertEquals(3, count("started", table.stdout()), table.stdout());
+        // The members are asked one after the other; an election in between shows another number.
+        cluster.await(() -> {
+            Exec.Result status = cluster.etcdctl("endpoint", "status", "--cluster", "-w", "table");
+            assertEquals(0, status.exitCode(), status::stderr);
+            return count("true", status.stdout()) == 1;
+        });
+        for (String name : new String[] {"a", "b", "c"}) {
+            Member entryPoint = cluster.member(name);
+            cluster.putAt(entryPoint, name, "value");
+            for (String reader : new String[] {"a", "b", "c"}) {
+                assertEquals("value", cluster.get(cluster.member(reader), name));
+            }
+        }
+
+        Member killed = cluster.leader();
+        long start = System.nanoTime();
+        killed.kill();
+        // A write that the old leader took along is not answered.
+        cluster.await(() ->
+                cluster.etcdctl("put", "after", "kill", "--command-timeout=2s").exitCode() == 0);
+        long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
+        System.out.println("first write " + millis + " ms after kill -9 of the leader");
+        Member next = cluster.leader();
+        assertNotSame(killed, next);
+        assertEquals("value", cluster.get(next, "a"));
+        killed.start();
+        assertEquals("kill", cluster.get(killed, "after"));
+        cluster.awaitSameHash();
+
+        replace(cluster, cluster.otherThan(cluster.leader()));
+
+        // All but one are lost for good.
+        Member last = cluster.member("d");
+        for (String name : new String[] {"a", "b", "c"}) {
+            if (cluster.member(name) != null) cluster.member(name).kill();
+        }
+        last.kill();
+        last.addFlags("--force-new-cluster").start();
+        assertEquals(1, count("started", cluster.etcdctlAt(last, "member", "list").stdout()));
+        assertEquals("kill", cluster.get(last, "after"));
+        cluster.putAt(last, "alone", "value");
+    }
+
+    private static void replace(Cluster cluster, Member victim) {
+        String id = cluster.id(victim);
+        // A member does not count as healthy for five seconds after its start (RC-03).
+        Exec.Result removed = cluster.etcdctlWithRetry("unhealthy cluster", "member", "remove", id);
+        // etcdctl pads ids to 16 places with spaces, and one of 16 ids begins with a zero.
+        assertEquals(
+                1,
+                count("Member +" + id + " removed from cluster", removed.stdout()),
+                removed::toString);
+        assertEquals(0, victim.awaitExit(), victim::diagnostics);
+        String removalMessage = "the member has been permanently removed from the cluster";
+        assertTrue(victim.log().contains(removalMessage), victim::diagnostics);
+        assertTrue(victim.log().contains("data-dir used by this member must be removed"));
+        // On its old data it learns the same again.
+        victim.launch();
+        assertEquals(0, victim.awaitExit(), victim::diagnostics);
+        assertEquals(2, count(removalMessage, victim.log()), victim::diagnostics);
+        Member joined = cluster.add("d");
+        joined.start();
+        assertEquals("kill", cluster.get(joined, "after"));
+        cluster.put("after", "kill");
+        assertEquals(3, count("started", cluster.etcdctlAt(joined, "member", "list").stdout()));
+        for (String name : new String[] {"a", "b", "c"}) {
+            if (cluster.member(name) == victim) cluster.forget(name);
+        }
+        cluster.awaitSameHash();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"http2", "tcp"})
+    @Tag("SE-23")
+    @Tag("SE-25")
+    @Tag("RA-03")
+    @Tag("T12")
+    @Tag("T16")
+    @Tag("T24")
+    @Tag("T25")
+    @Tag("T31")
+    void mixedStorageClusterStaysConsistentThroughMinorityAndMajorityLoss(String transport)
+            throws Exception {
+        String transportFlag = "--transport=" + transport;
+        Cluster cluster =
+                new Cluster(members, Binaries.quorate())
+                        .withMember("a", transportFlag)
+                        .withMember("b", transportFlag, logFlag("xodus"), stateFlag("xodus"))
+                        .withMember("c", transportFlag, logFlag("memory"), stateFlag("memory"))
+                        .start();
+        List<WatchClient> watches = new ArrayList<>();
+        List<Thread> watchers = new ArrayList<>();
+        for (String name : List.of("a", "b", "c")) {
+            Client client = Client.connect(ClientConfig.of(cluster.member(name).endpoint()));
+            clients.add(client);
+            watches.add(new WatchClient(client, LAST_KEY));
+            watchers.add(Thread.ofVirtual().start(watches.getLast()));
+        }
+        for (int i = 0; i < 20; i++) cluster.put("key" + i, "value" + i);
+        cluster.awaitSameHash();
+
+        // A minority is down: the others go on, but the cluster must not grow now.
+        Member b = cluster.member("b");
+        String disconnectMessage = "lost the connection to peer " + cluster.id(b);
+        b.kill();
+        // A write that a dead leader took along times out, as in etcd.
+        cluster.leader();
+        // Until the member that is asked has seen it, the cluster may still grow.
+        for (Member other : List.of(cluster.member("a"), cluster.member("c"))) {
+            cluster.await(() -> other.log().contains(disconnectMessage));
+        }
+        cluster.put("minority", "down");
+        Exec.Result memberAdd =
+                cluster.etcdctl("member", "add", "d", "--peer-urls=http://127.0.0.1:1");
+        assertNotEquals(0, memberAdd.exitCode());
+        assertTrue(memberAdd.stderr().contains("etcdserver: unhealthy cluster"), memberAdd::stderr);
+
+        // The majority is down: nothing is written or read, but what may be stale.
+        Member a = cluster.member("a");
+        Member c = cluster.member("c");
+        c.pause();
+        Exec.Result write =
+                cluster.etcdctlAt(a, "put", "majority", "down", "--command-timeout=50s");
+        assertNotEquals(0, write.exitCode());
+        assertTrue(write.stderr().contains("etcdserver: request timed out"), write::stderr);
+        Exec.Result read = cluster.etcdctlAt(a, "get", "minority", "--command-timeout=3s");
+        assertNotEquals(0, read.exitCode());
+        Exec.Result stale =
+                cluster.etcdctlAt(a, "get", "minority", "--consistency=s", "--print-value-only");
+        assertEquals("down", stale.stdout().strip());
+
+        // It goes on by itself; the write that waited too, unless its leader is none any more.
+        CompletableFuture<Exec.Result> waiting =
+                CompletableFuture.supplyAsync(() ->
+                        cluster.etcdctlAt(a, "put", "waited", "yes", "--command-timeout=50s"));
+        c.resume();
+        Exec.Result waited = waiting.join();
+        boolean lost = waited.stderr().contains("etcdserver: request timed out");
+        assertTrue(waited.exitCode() == 0 || lost, () -> waited.stderr() + cluster.diagnostics());
+        if (lost) cluster.putAt(a, "waited", "yes");
+        b.start();
+        assertEquals("yes", cluster.get(b, "waited"));
+        cluster.awaitSameHash();
+
+        // T12: a leader that sleeps through an election answers nothing old afterwards.
+        Member pausedLeader = cluster.leader();
+        cluster.put("x", "old");
+        long paused = System.nanoTime();
+        pausedLeader.pause();
+        Member survivor = cluster.otherThan(pausedLeader);
+        cluster.await(() ->
+                cluster.etcdctlAt(survivor, "put", "x", "new", "--command-timeout=10s").exitCode()
+                        == 0);
+        // T31: as long as the worst stop of a JVM.
+        cluster.await(() -> System.nanoTime() - paused > TimeUnit.SECONDS.toNanos(5));
+        pausedLeader.resume();
+        Exec.Result late =
+                cluster.etcdctlAt(
+                        pausedLeader, "get", "x", "--print-value-only", "--command-timeout=30s");
+        if (late.exitCode() == 0) assertEquals("new", late.stdout().strip());
+        assertEquals("new", cluster.get(pausedLeader, "x"));
+        cluster.awaitSameHash();
+
+        // T25: whatever the storage, and whatever happened, watches have told the same.
+        cluster.put(LAST_KEY, "");
+        for (Thread watcher : watchers) {
+            watcher.join(TimeUnit.SECONDS.toMillis(60));
+            assertFalse(watcher.isAlive(), cluster::diagnostics);
+        }
+        Map<Long, List<Change>> expectedChanges = watches.getFirst().changes();
+        assertTrue(expectedChanges.size() > 20, expectedChanges::toString);
+        for (WatchClient watch : watches) {
+            assertEquals(expectedChanges, watch.changes());
+            assertEquals(List.of(), watch.violations(expectedChanges));
+        }
+    }
+
+    /** Both servers, so that the errors are known to be etcd's. */
+    @ParameterizedTest
+    @ValueSource(strings = {"ours", "etcd"})
+    @Tag("T16")
+    @Tag("CL-05")
+    @Tag("ER-53")
+    void memberAddIsRejectedWhileMembersAreDown(String server) {
+        Cluster cluster = startCluster(server, "--max-learners=3");
+        Member survivor = cluster.member("a");
+        String[] voter = {"member", "add", "d", "--peer-urls=http://127.0.0.1:1"};
+        String[] learner = {"member", "add", "d", "--peer-urls=http://127.0.0.1:1", "--learner"};
+        for (String down : List.of("b", "c")) {
+            String label = "Remote=\"" + cluster.id(cluster.member(down)) + "\"";
+            cluster.await(() -> survivor.metric("etcd_network_active_peers", label) == 1);
+            cluster.member(down).kill();
+            // The end of a process reaches its peers a little later.
+            cluster.await(() -> survivor.metric("etcd_network_active_peers", label) == 0);
+            for (String[] args : List.of(voter, learner)) {
+                Exec.Result added = cluster.etcdctlAt(survivor, args);
+                assertEquals(1, added.exitCode(), () -> added.stdout() + cluster.diagnostics());
+                assertTrue(
+                        added.stderr().endsWith("Error: etcdserver: unhealthy cluster\n"),
+                        added::stderr);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ours", "etcd"})
+    @Tag("T16")
+    void secondConcurrentMembershipChangeTimesOut(String server) {
+        // Followers that are stopped for a moment keep the first change from being committed.
+        Cluster cluster =
+                startCluster(server, "--strict-reconfig-check=false", "--election-timeout=4000");
+        Member leader = cluster.leader();
+        List<Member> followers =
+                List.of("a", "b", "c").stream()
+                        .map(cluster::member)
+                        .filter(member -> member != leader)
+                        .toList();
+        followers.forEach(Member::pause);
+        List<CompletableFuture<Exec.Result>> pending = new ArrayList<>();
+        for (int port = 1; port <= 2; port++) {
+            String url = "--peer-urls=http://127.0.0.1:" + port;
+            pending.add(
+                    CompletableFuture.supplyAsync(
+                            () ->
+                                    cluster.etcdctlAt(
+                                            leader,
+                                            "member",
+                                            "add",
+                                            "d",
+                                            url,
+                                            "--command-timeout=20s"),
+                            task -> Thread.ofVirtual().start(task)));
+        }
+        cluster.await(() ->
+                leader.metric("grpc_server_started_total", "\"MemberAdd\"") == pending.size());
+        long start = System.nanoTime();
+        cluster.await(() -> System.nanoTime() - start > TimeUnit.MILLISECONDS.toNanos(1000));
+        followers.forEach(Member::resume);
+        List<Exec.Result> results = pending.stream().map(CompletableFuture::join).toList();
+        Exec.Result applied = results.get(results.get(0).exitCode() == 0 ? 0 : 1);
+        Exec.Result failed = results.get(results.get(0).exitCode() == 0 ? 1 : 0);
+        assertEquals(0, applied.exitCode(), () -> applied.stderr() + failed.stderr());
+        assertEquals(1, failed.exitCode(), failed::stdout);
+        // etcd says so when the caller has waited enough; the caller may have said it itself by
+        // then.
+        boolean serverTimedOut = failed.stderr().endsWith("Error: etcdserver: request timed out\n");
+        boolean clientTimedOut = failed.stderr().endsWith("Error: context deadline exceeded\n");
+        assertTrue(serverTimedOut || clientTimedOut && server.equals("etcd"), failed::stderr);
+        assertEquals(4, cluster.etcdctl("member", "list").stdout().lines().count());
+    }
+
+    private Cluster startCluster(String server, String... flags) {
+        Path executable = server.equals("ours") ? Binaries.quorate() : Binaries.etcd37();
+        Cluster cluster = new Cluster(members, executable);
+        for (String name : List.of("a", "b", "c")) cluster.withMember(name, flags);
+        return cluster.start();
+    }
+
+    private static String logFlag(String plugin) {
+        return "--storage-log=" + plugin;
+    }
+
+    private static String stateFlag(String plugin) {
+        return "--storage-state=" + plugin;
+    }
+
+    @Test
+    void transportMismatchIsLoggedAndMajorityServes() {
+        Cluster cluster =
+                new Cluster(members, Binaries.quorate())
+                        .withMember("a")
+                        .withMember("b", "--transport=http2")
+                        .withMember("c")
+                        .configureInitialCluster();
+        Member mismatched = cluster.member("b");
+        CompletableFuture<String> mismatchLogged =
+                mismatched.whenLogged("with the same --transport");
+        CompletableFuture<String> peerLogged =
+                cluster.member("a").whenLogged("with the same --transport");
+        CompletableFuture<String> first = cluster.member("a").whenReady();
+        CompletableFuture<String> second = cluster.member("c").whenReady();
+        for (String name : new String[] {"a", "b", "c"}) cluster.member(name).launch();
+        cluster.member("a").await(first);
+        cluster.member("c").await(second);
+        mismatched.await(mismatchLogged);
+        cluster.member("a").await(peerLogged);
+        cluster.putAt(cluster.member("a"), "key", "value");
+        assertEquals("value", cluster.get(cluster.member("c"), "key"));
+    }
+
+    private static int count(String pattern, String text) {
+        return (int) Pattern.compile(pattern).matcher(text).results().count();
+    }
+}

@@ -1,0 +1,138 @@
+package io.quorate.e2e.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A member of ours and one of the real etcd meet at a service, be it ours or etcd's, and make the
+ * same cluster of what they find: its id follows from all addresses and from the token.
+ */
+@Timeout(300)
+final class DiscoveryIT {
+    private static final String STARTING_MESSAGE = "starting local member";
+    private static final Pattern CLUSTER = Pattern.compile("\"cluster-id\":\"([0-9a-f]+)\"");
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    @Tag("D3-01")
+    @Tag("D3-03")
+    void v3DiscoveryHostedByEtcd() {
+        discoverWithToken(members.start("service", Binaries.etcd37()));
+    }
+
+    @Test
+    @Tag("D3-01")
+    @Tag("D3-03")
+    void v3DiscoveryHostedByQuorate() {
+        discoverWithToken(members.start("service", Binaries.quorate()));
+    }
+
+    private void discoverWithToken(Member service) {
+        String endpoints = "--endpoints=" + service.endpoint();
+        List<String> size =
+                List.of(
+                        Binaries.quorateEtcdctl().toString(),
+                        endpoints,
+                        "put",
+                        "/_etcd/registry/meeting/_config/size",
+                        "2");
+        assertEquals("OK\n", Exec.run(size, Map.of(), "").stdout());
+        assertSameClusterId(
+                members.create("theirs", Binaries.etcd37()),
+                "--discovery-token=meeting",
+                "--discovery-endpoints=http://" + service.endpoint());
+    }
+
+    @Test
+    @Tag("DS-08")
+    @Tag("DS-09")
+    @Tag("SD-11")
+    @Tag("SD-12")
+    void v2DiscoveryHostedByEtcd() throws Exception {
+        Member service = members.start("service", Binaries.etcd34(), "--enable-v2");
+        String token = "http://" + service.endpoint() + "/v2/keys/discovery/meeting";
+        HttpRequest size =
+                HttpRequest.newBuilder(URI.create(token + "/_config/size"))
+                        .header("Content-Type", "application/x-www-form-urlencoded")
+                        .PUT(BodyPublishers.ofString("value=2"))
+                        .build();
+        assertEquals(201, send(size).statusCode());
+        assertSameClusterId(
+                members.create("theirs", Binaries.etcd34(), "--logger=zap"),
+                "--discovery=" + token);
+    }
+
+    /** {@code etcd discovery start}, as a network has it that cannot reach the public one. */
+    @Test
+    @Tag("DS-10")
+    @Tag("DS-11")
+    @Tag("SD-13")
+    @Tag("SD-14")
+    void v2DiscoveryHostedByBuiltInRegistry() throws Exception {
+        Path start = members.newDirectory("start").resolve("start");
+        Files.writeString(
+                start, "#!/bin/sh\nexec " + Binaries.quorate() + " discovery start \"$@\"\n");
+        assertTrue(start.toFile().setExecutable(true));
+        Member service = members.start("service", start);
+        URI newTokenUrl = URI.create("http://" + service.endpoint() + "/new?size=2");
+        String token = send(HttpRequest.newBuilder(newTokenUrl).build()).body();
+        assertTrue(token.matches("http://" + service.endpoint() + "/[0-9a-f]{32}"), token);
+        assertSameClusterId(
+                members.create("theirs", Binaries.etcd34(), "--logger=zap"),
+                "--discovery=" + token);
+    }
+
+    private static java.net.http.HttpResponse<String> send(HttpRequest request)
+            throws IOException, InterruptedException {
+        try (HttpClient client = HttpClient.newHttpClient()) {
+            return client.send(request, BodyHandlers.ofString());
+        }
+    }
+
+    private void assertSameClusterId(Member etcdMember, String... flags) {
+        List<Member> both = List.of(members.create("ours", Binaries.quorate()), etcdMember);
+        List<CompletableFuture<String>> started = new ArrayList<>();
+        for (Member member : both) {
+            started.add(
+                    member.asClusterMember()
+                            .addFlags("--name=" + member.name())
+                            .addFlags(flags)
+                            .whenLogged(STARTING_MESSAGE));
+            member.launch();
+        }
+        List<String> clusterIds = new ArrayList<>();
+        for (int i = 0; i < both.size(); i++) {
+            both.get(i).await(started.get(i));
+            Matcher id = CLUSTER.matcher(started.get(i).join());
+            assertTrue(id.find(), both.get(i)::diagnostics);
+            clusterIds.add(id.group(1));
+        }
+        assertEquals(clusterIds.getFirst(), clusterIds.getLast());
+    }
+}

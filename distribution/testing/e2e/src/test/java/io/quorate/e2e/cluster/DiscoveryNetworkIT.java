@@ -1,0 +1,228 @@
+package io.quorate.e2e.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.cluster.NamespaceNetwork.Host;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Members on machines of their own find each other by each way of discovery, at the addresses and
+ * ports of etcd's guide to clustering.
+ */
+@Timeout(400)
+final class DiscoveryNetworkIT {
+    private static final String SERVICE = "http://10.0.1.2:2379";
+    private static final String READY_MESSAGE = "ready to serve client requests";
+    private static final String CURL = "curl -fsS --noproxy '*' ";
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private final List<Member> infra = new ArrayList<>();
+    private final List<Host> hosts = new ArrayList<>();
+    private NamespaceNetwork network;
+    private Host client;
+
+    @BeforeEach
+    void createNetwork() throws IOException {
+        network = new NamespaceNetwork(members.newDirectory("network"));
+        client = network.addHost("10.0.1.1");
+        for (int i = 0; i < 4; i++) {
+            String address = "10.0.1.1" + i;
+            hosts.add(network.addHost(address));
+            infra.add(
+                    members.create(
+                                    "infra" + i,
+                                    hosts.get(i).wrapperScript(Binaries.quorate().toString()))
+                            .asClusterMember()
+                            .addFlags("--name", "infra" + i)
+                            .addFlags(
+                                    "--initial-advertise-peer-urls", "http://" + address + ":2380")
+                            .addFlags("--listen-peer-urls", "http://" + address + ":2380")
+                            .addFlags("--listen-client-urls", "http://0.0.0.0:2379")
+                            .addFlags("--advertise-client-urls", "http://" + address + ":2379"));
+        }
+    }
+
+    @AfterEach
+    void closeNetwork() {
+        if (network != null) network.close();
+    }
+
+    /** The first address of each name is that of a machine where nothing listens. */
+    @ParameterizedTest
+    @ValueSource(strings = {"http", "https"})
+    @Tag("SD-05")
+    void staticBootstrapWithMultiAddressHostNames(String scheme) throws IOException {
+        Path hostsFile = members.newDirectory("names").resolve("hosts");
+        Files.writeString(
+                hostsFile,
+                """
+                10.0.1.13 infra0 infra1 infra2
+                10.0.1.10 infra0
+                10.0.1.11 infra1
+                10.0.1.12 infra2
+                127.0.0.1 localhost
+                """);
+        String hostsOption = "-Djdk.net.hosts.file=" + hostsFile;
+        String list =
+                "infra0=http://infra0:2380,infra1=http://infra1:2380,infra2=http://infra2:2380";
+        for (int i = 0; i < 3; i++) {
+            infra.get(i)
+                    .addFlags("--initial-advertise-peer-urls", scheme + "://infra" + i + ":2380")
+                    .addFlags("--listen-peer-urls", scheme + "://10.0.1.1" + i + ":2380")
+                    .addFlags("--peer-auto-tls=" + scheme.equals("https"))
+                    .withEnv("ETCD_INITIAL_CLUSTER", list.replace("http", scheme))
+                    .withEnv("ETCD_INITIAL_CLUSTER_STATE", "new")
+                    .withEnv("QUORATE_JAVA_OPTS", hostsOption)
+                    .launch();
+        }
+        assertThreeMembersFormCluster();
+        // A follower asks a page of the leader for this.
+        String lease =
+                client.run(etcdctl("--endpoints=10.0.1.10:2379 lease grant 600")).split(" ")[1];
+        for (int i = 0; i < 3; i++) {
+            eventually(
+                    i,
+                    "lease keep-alive --once " + lease,
+                    "lease " + lease + " keepalived with TTL(600)");
+        }
+        String v2Etcdctl =
+                "ETCDCTL_API=2 QUORATE_JAVA_OPTS=" + hostsOption + " " + Binaries.quorateEtcdctl();
+        assertEquals(
+                "",
+                client.run(
+                        v2Etcdctl
+                                + " --timeout 1m --total-timeout 1m --endpoints http://infra0:2379"
+                                + " ls"));
+    }
+
+    @Test
+    @Tag("DS-04")
+    @Tag("DS-06")
+    @Tag("SD-14")
+    void v2DiscoveryWithBuiltInRegistry() throws IOException {
+        Member service = service(" discovery start");
+        String url = client.run(CURL + SERVICE + "/new?size=3");
+        infra.forEach(member -> member.withEnv("ETCD_DISCOVERY", url));
+        bootstrapDespiteServiceOutages(service);
+    }
+
+    @Test
+    @Tag("D3-03")
+    void v3DiscoveryWithExistingCluster() throws IOException {
+        Member service = service("");
+        client.run(etcdctl("--endpoints=" + SERVICE + " put /_etcd/registry/t/_config/size 3"));
+        for (Member member : infra) {
+            member.addFlags("--discovery-token=t", "--discovery-endpoints=" + SERVICE);
+        }
+        bootstrapDespiteServiceOutages(service);
+    }
+
+    private Member service(String command) throws IOException {
+        return members.start(
+                "service",
+                network.addHost("10.0.1.2").wrapperScript(Binaries.quorate() + command),
+                "--listen-client-urls=" + SERVICE,
+                "--advertise-client-urls=" + SERVICE);
+    }
+
+    /** The service is away at first, goes away in the middle, and is gone at the next start. */
+    private void bootstrapDespiteServiceOutages(Member service) {
+        Member first = infra.getFirst();
+        service.kill();
+        first.launch();
+        first.awaitLog("retry connecting to discovery service");
+        service.start();
+        first.awaitLog("waiting for more");
+
+        service.kill();
+        service.start();
+        infra.get(1).launch();
+        infra.get(2).launch();
+        assertThreeMembersFormCluster();
+        assertFourthMemberIsRejected("discovery: cluster is full");
+
+        service.kill();
+        first.kill();
+        first.start();
+        assertHasKey(0);
+    }
+
+    /** The machines' own resolver is asked, as {@code /etc/resolv.conf} names it. */
+    @Test
+    @Tag("DN-04")
+    @Tag("SD-18")
+    @Tag("SD-19")
+    void dnsSrvDiscovery() throws Exception {
+        Process nameServer =
+                network.addHost(NamespaceNetwork.NAME_SERVER).start(ExampleZone.command());
+        hosts.get(1).run("ip address add 10.0.1.111/24 dev eth0");
+        infra.forEach(member ->
+                member.addFlags(
+                        "--discovery-srv=example.com", "--discovery-setting=dns.patience=5m"));
+        infra.subList(0, 3).forEach(Member::launch);
+        infra.get(2).awaitLog("lookup infra2.example.com: no such host");
+        infra.get(0).awaitLog(READY_MESSAGE);
+
+        nameServer.outputWriter().append('\n').flush();
+        assertThreeMembersFormCluster();
+        String get = Binaries.quorateEtcdctl() + " --discovery-srv example.com get key";
+        Cluster.await(
+                () -> client.tryRun(get).stdout().equals("key\nvalue\n"),
+                () -> ": " + client.tryRun(get));
+        assertFourthMemberIsRejected("cannot find local etcd member");
+    }
+
+    private void assertThreeMembersFormCluster() {
+        infra.subList(0, 3).forEach(member -> member.awaitLog(READY_MESSAGE));
+        eventually(0, "put key value", "OK");
+        for (int i = 1; i < 3; i++) assertHasKey(i);
+        String list = client.run(CURL + "10.0.1.12:2379/v2/machines");
+        assertEquals("http://10.0.1.10:2379, http://10.0.1.11:2379, http://10.0.1.12:2379", list);
+    }
+
+    private void assertFourthMemberIsRejected(String reason) {
+        Member fourth = infra.get(3);
+        fourth.launch();
+        assertEquals(1, fourth.awaitExit(), fourth::diagnostics);
+        assertTrue(fourth.log().contains(reason), fourth::diagnostics);
+    }
+
+    private void assertHasKey(int member) {
+        eventually(member, "get key", "key\nvalue");
+    }
+
+    /** An election may be under way. */
+    private void eventually(int member, String args, String expected) {
+        String command = etcdctl("--endpoints=10.0.1.1" + member + ":2379 " + args);
+        Cluster.await(
+                () -> client.tryRun(command).stdout().strip().equals(expected),
+                () -> ": " + client.tryRun(command));
+    }
+
+    private static String etcdctl(String args) {
+        return "NO_PROXY='*' "
+                + Binaries.etcdctl37()
+                + " --dial-timeout=20s --command-timeout=20s "
+                + args;
+    }
+}

@@ -1,0 +1,168 @@
+package io.quorate.e2e.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.Channel;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrantRequest;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.LeaseKeepAliveRequest;
+import io.quorate.api.proto.LeaseKeepAliveResponse;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.e2e.framework.Cluster;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Leases with one key each, all renewed on one stream three times per TTL, as etcd's clients do. A
+ * stream that fails with UNAVAILABLE is reopened; any other error, a response out of order and a
+ * lost lease fail the test.
+ */
+final class LeaseLoad implements AutoCloseable {
+    private static final long TTL_SECONDS = 10;
+    private static final int SLICES = 32;
+    private static final long SLICE_NANOS = TimeUnit.SECONDS.toNanos(TTL_SECONDS) / 3 / SLICES;
+    private static final int CONCURRENT_GRANTS = 100;
+
+    /** Leaves the IDs below to other tests. */
+    private static final long FIRST_ID = 1_000_000;
+
+    private final Channel channel;
+    private final AtomicLong renewed = new AtomicLong();
+    private final CompletableFuture<Void> failure = new CompletableFuture<>();
+    private final Thread renewer = Thread.ofPlatform().daemon().unstarted(this::renew);
+    private volatile int granted;
+    private volatile boolean closed;
+
+    LeaseLoad(Channel channel) {
+        this.channel = channel;
+        renewer.start();
+    }
+
+    /** Grants leases up to the given total; the earlier ones are renewed meanwhile. */
+    void grant(int total) throws Exception {
+        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            while (granted < total) {
+                List<Future<?>> grants = new ArrayList<>();
+                for (int i = granted; i < Math.min(total, granted + CONCURRENT_GRANTS); i++) {
+                    long id = FIRST_ID + i;
+                    grants.add(threads.submit(() -> grant(id, "kept/" + id)));
+                }
+                for (Future<?> grant : grants) grant.get();
+                granted += grants.size();
+            }
+        }
+    }
+
+    private void grant(long id, String key) {
+        var request = LeaseGrantRequest.newBuilder().setID(id).setTTL(TTL_SECONDS).build();
+        long lease = LeaseGrpc.newBlockingStub(channel).leaseGrant(request).getID();
+        KVGrpc.newBlockingStub(channel)
+                .put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8(key))
+                                .setLease(lease)
+                                .build());
+    }
+
+    /** Waits until as many renewals have succeeded as there are leases. */
+    void awaitRound() {
+        long target = renewed.get() + granted;
+        await(() -> renewed.get() >= target);
+    }
+
+    /** Grants a lease that is not renewed, waits until it expires, and checks all the others. */
+    void assertAllOutliveTheirTtl() {
+        grant(0, "idle/key");
+        await(() -> {
+            LockSupport.parkNanos(SLICE_NANOS);
+            return count("idle") == 0;
+        });
+        assertEquals(granted, count("kept"), "leases that are alive");
+    }
+
+    private long count(String directory) {
+        var range =
+                RangeRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8(directory + "/"))
+                        .setRangeEnd(ByteString.copyFromUtf8(directory + "0"))
+                        .setCountOnly(true);
+        return KVGrpc.newBlockingStub(channel).range(range.build()).getCount();
+    }
+
+    private void await(BooleanSupplier condition) {
+        Cluster.await(
+                () -> failure.isDone() || condition.getAsBoolean(),
+                () -> "; " + renewed + " renewals succeeded");
+        failure.getNow(null);
+    }
+
+    private void renew() {
+        Stream stream = new Stream();
+        long due = System.nanoTime();
+        for (int slice = 0; !closed; slice = (slice + 1) % SLICES) {
+            if (stream.broken) stream = new Stream();
+            for (int i = slice; i < granted; i += SLICES) stream.send(FIRST_ID + i);
+            due += SLICE_NANOS;
+            LockSupport.parkNanos(due - System.nanoTime());
+        }
+        stream.requests.onCompleted();
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        System.out.println(granted + " leases, " + renewed + " renewals");
+    }
+
+    private final class Stream implements StreamObserver<LeaseKeepAliveResponse> {
+        private final Queue<Long> pending = new ConcurrentLinkedQueue<>();
+        private final StreamObserver<LeaseKeepAliveRequest> requests =
+                LeaseGrpc.newStub(channel).leaseKeepAlive(this);
+        private volatile boolean broken;
+
+        void send(long id) {
+            pending.add(id);
+            requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
+        }
+
+        @Override
+        public void onNext(LeaseKeepAliveResponse response) {
+            long expected = pending.remove();
+            if (response.getID() == expected && response.getTTL() == TTL_SECONDS) {
+                renewed.incrementAndGet();
+            } else {
+                failure.completeExceptionally(
+                        new AssertionError("the renewal of " + expected + " got " + response));
+            }
+        }
+
+        @Override
+        public void onError(Throwable error) {
+            broken = true;
+            if (Status.fromThrowable(error).getCode() != Status.Code.UNAVAILABLE) {
+                failure.completeExceptionally(error);
+            }
+        }
+
+        @Override
+        public void onCompleted() {
+            broken = true;
+        }
+    }
+}

@@ -1,0 +1,245 @@
+package io.quorate.e2e.cluster;
+
+import com.google.protobuf.ByteString;
+
+import io.etcd.jetcd.Client;
+import io.etcd.jetcd.ClientBuilder;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import io.quorate.api.proto.AuthEnableRequest;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthRoleAddRequest;
+import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.AuthUserGrantRoleRequest;
+import io.quorate.api.proto.AuthenticateRequest;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.MoveLeaderRequest;
+import io.quorate.api.proto.StatusRequest;
+import io.quorate.api.proto.StatusResponse;
+import io.quorate.api.proto.auth.Permission;
+import io.quorate.e2e.clients.JetcdScenario;
+import io.quorate.e2e.framework.Certificates;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * A cluster configured as in production: mutual TLS for clients and peers, and auth enabled. Tests
+ * connect to one {@linkplain #follower follower} as the user {@code app}, who may read and write
+ * all keys but is not root. Not thread-safe.
+ */
+final class ProductionCluster implements AutoCloseable {
+    private static final String USER = "app";
+    private static final String PASSWORD = "secret";
+
+    private final Certificates certificates;
+    private final Cluster cluster;
+    private final List<Member> active = new ArrayList<>();
+    private final Map<Member, ManagedChannel> rootChannels = new HashMap<>();
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    private final Member follower;
+
+    /** Issues the certificates that a cluster needs; several clusters may share them. */
+    static Certificates certificates(Path directory) throws Exception {
+        Certificates certificates = new Certificates(directory);
+        // The client certificate names no user, so that only the token grants permissions.
+        for (String name : List.of("member", "root", "client")) certificates.issueForJdk(name);
+        return certificates;
+    }
+
+    /**
+     * Starts the members and enables auth.
+     *
+     * @param size 3, or 1 for a reference server, whose "follower" is its leader
+     * @param flags additional flags for every member
+     */
+    ProductionCluster(
+            Members processes,
+            Path executable,
+            Certificates certificates,
+            int size,
+            String... flags)
+            throws IOException {
+        this.certificates = certificates;
+        this.cluster = new Cluster(processes, executable).withTls();
+        for (int i = 1; i <= size; i++) {
+            Member member = cluster.withMember("m" + i, flags).member("m" + i).withProductionJit();
+            for (String prefix : List.of("--", "--peer-")) {
+                member.addFlags(
+                        prefix + "cert-file=" + certificates.certificate("member"),
+                        prefix + "key-file=" + certificates.key("member"),
+                        prefix + "trusted-ca-file=" + certificates.ca(),
+                        prefix + "client-cert-auth");
+            }
+            active.add(member.addFlags("--peer-cert-allowed-cn=member"));
+        }
+        cluster.start();
+        for (Member member : active) rootChannels.put(member, connect(member, "root"));
+        Member leader = leader();
+        this.follower =
+                active.stream().filter(candidate -> candidate != leader).findFirst().orElse(leader);
+        enableAuth();
+    }
+
+    private void enableAuth() {
+        var auth = AuthGrpc.newBlockingStub(rootChannels.get(follower));
+        for (String name : List.of("root", USER)) {
+            auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
+            auth.userAdd(
+                    AuthUserAddRequest.newBuilder().setName(name).setPassword(PASSWORD).build());
+            auth.userGrantRole(
+                    AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build());
+        }
+        ByteString zero = ByteString.copyFrom(new byte[1]);
+        var all =
+                Permission.newBuilder()
+                        .setPermType(Permission.Type.READWRITE)
+                        .setKey(zero)
+                        .setRangeEnd(zero);
+        auth.roleGrantPermission(
+                AuthRoleGrantPermissionRequest.newBuilder().setName(USER).setPerm(all).build());
+        auth.authEnable(AuthEnableRequest.getDefaultInstance());
+    }
+
+    /** Returns the member that clients connect to. */
+    Member follower() {
+        return follower;
+    }
+
+    /** Connects jetcd to the follower as the unprivileged user; the caller closes it. */
+    Client jetcd() throws IOException {
+        return jetcd("client")
+                .user(JetcdScenario.bytes(USER))
+                .password(JetcdScenario.bytes(PASSWORD))
+                .build();
+    }
+
+    /** Connects jetcd to the follower as root, authenticated by certificate. */
+    Client jetcdAsRoot() throws IOException {
+        return jetcd("root").build();
+    }
+
+    private ClientBuilder jetcd(String name) throws IOException {
+        File certificate = new File(certificates.certificate(name));
+        File key = new File(certificates.key(name));
+        return Client.builder()
+                .endpoints(follower.endpoint())
+                .authority("localhost")
+                .sslContext(tls ->
+                        tls.trustManager(new File(certificates.ca())).keyManager(certificate, key));
+    }
+
+    /** Connects grpc-java to the follower, with a token of the unprivileged user. */
+    Channel channel() throws IOException {
+        Channel channel = connect(follower, "client");
+        var login = AuthenticateRequest.newBuilder().setName(USER).setPassword(PASSWORD).build();
+        Metadata headers = new Metadata();
+        headers.put(
+                Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
+                AuthGrpc.newBlockingStub(channel).authenticate(login).getToken());
+        return ClientInterceptors.intercept(
+                channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+
+    private ManagedChannel connect(Member member, String name) throws IOException {
+        var credentials =
+                TlsChannelCredentials.newBuilder()
+                        .trustManager(new File(certificates.ca()))
+                        .keyManager(
+                                new File(certificates.certificate(name)),
+                                new File(certificates.key(name)))
+                        .build();
+        channels.add(
+                NettyChannelBuilder.forAddress("127.0.0.1", member.clientPort(), credentials)
+                        .build());
+        return channels.getLast();
+    }
+
+    /** Waits until the leader is an active member other than the follower, and returns it. */
+    Member remoteLeader() {
+        Member leader = leader();
+        return leader == follower ? moveLeader() : leader;
+    }
+
+    /** Transfers leadership to a member that is neither the leader nor the follower. */
+    Member moveLeader() {
+        Member from = leader();
+        Member to =
+                active.stream()
+                        .filter(candidate -> candidate != from && candidate != follower)
+                        .findFirst()
+                        .orElseThrow();
+        cluster.await(() -> {
+            try {
+                long id = status(to).getHeader().getMemberId();
+                maintenance(leader())
+                        .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(id).build());
+            } catch (StatusRuntimeException e) {
+                // An election came in between.
+            }
+            return leader() == to;
+        });
+        return to;
+    }
+
+    /** Stops waiting for a member that the test has killed or paused. */
+    void exclude(Member member) {
+        active.remove(member);
+    }
+
+    /** Waits until the active members agree that one of them is the leader. */
+    private Member leader() {
+        List<Member> found = new ArrayList<>();
+        cluster.await(() -> agreedLeader().map(found::add).orElse(false));
+        return found.getFirst();
+    }
+
+    private Optional<Member> agreedLeader() {
+        try {
+            List<StatusResponse> statuses = active.stream().map(this::status).toList();
+            long leader = statuses.getFirst().getLeader();
+            if (statuses.stream().anyMatch(candidate -> candidate.getLeader() != leader)) {
+                return Optional.empty();
+            }
+            return Stream.iterate(0, i -> i < active.size(), i -> i + 1)
+                    .filter(i -> statuses.get(i).getHeader().getMemberId() == leader)
+                    .map(active::get)
+                    .findFirst();
+        } catch (StatusRuntimeException e) {
+            return Optional.empty();
+        }
+    }
+
+    private StatusResponse status(Member member) {
+        return maintenance(member).status(StatusRequest.getDefaultInstance());
+    }
+
+    private MaintenanceGrpc.MaintenanceBlockingStub maintenance(Member member) {
+        return MaintenanceGrpc.newBlockingStub(rootChannels.get(member))
+                .withDeadlineAfter(30, TimeUnit.SECONDS);
+    }
+
+    /** Closes the channels; {@link Members} ends the processes. */
+    @Override
+    public void close() {
+        channels.forEach(ManagedChannel::shutdownNow);
+    }
+}

@@ -1,0 +1,133 @@
+package io.quorate.e2e.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.etcd.jetcd.ByteSequence;
+import io.etcd.jetcd.Client;
+import io.etcd.jetcd.options.DeleteOption;
+import io.quorate.e2e.clients.JetcdConcurrencyIT;
+import io.quorate.e2e.clients.JetcdLeaseIT;
+import io.quorate.e2e.clients.JetcdScenario;
+import io.quorate.e2e.clients.JetcdSessionIT;
+import io.quorate.e2e.clients.JetcdWatchIT;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Certificates;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Runs the KV, watch, lease, election and lock suites through a follower of a {@link
+ * ProductionCluster} and compares the responses with those of etcd 3.7. Then keeps 10,000 leases
+ * alive through that follower while the leader changes. One cluster serves both, to save time.
+ */
+@Timeout(900)
+final class ProductionClusterIT {
+    private static final int LEASES = Integer.getInteger("production.leases", 10_000);
+
+    private static Certificates certificates;
+    private static Map<String, String> expected;
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    @BeforeAll
+    static void issueCertificates(@TempDir Path directory) throws Exception {
+        certificates = ProductionCluster.certificates(directory);
+    }
+
+    @ParameterizedTest(name = "{0} storage, {1} tokens, {2} the leader")
+    @CsvSource({"file, simple, kill", "xodus, jwt, pause"})
+    @Tag("LE-09")
+    @Tag("LE-11")
+    void followerMatchesEtcdAndKeepsLeasesAcrossLeaderChanges(
+            String storage, String tokens, String fault) throws Exception {
+        if (expected == null) {
+            try (var etcd = new ProductionCluster(members, Binaries.etcd37(), certificates, 1)) {
+                expected = runSuites(etcd);
+                etcd.follower().kill();
+            }
+        }
+        String jwt =
+                "jwt,sign-method=ES256,ttl=1h,pub-key=%s,priv-key=%s"
+                        .formatted(certificates.certificate("member"), certificates.key("member"));
+        String[] flags = {
+            "--storage-log=" + storage,
+            "--storage-state=" + storage,
+            "--auth-token=" + (tokens.equals("jwt") ? jwt : tokens)
+        };
+        try (var cluster =
+                new ProductionCluster(members, Binaries.quorate(), certificates, 3, flags)) {
+            cluster.remoteLeader();
+            runSuites(cluster)
+                    .forEach((suite, lines) -> assertEquals(expected.get(suite), lines, suite));
+            keepLeases(cluster, fault);
+        }
+    }
+
+    /** Returns the output of each suite. They share a store, so their order fixes the revisions. */
+    private static Map<String, String> runSuites(ProductionCluster cluster) throws Exception {
+        Map<String, String> output = new LinkedHashMap<>();
+        Member member = cluster.follower();
+        try (Client client = cluster.jetcd();
+                Client root = cluster.jetcdAsRoot()) {
+            output.put("kv", String.join("\n", JetcdSessionIT.session(client)));
+            long base = clear(client) - 1;
+            output.put(
+                    "watch",
+                    String.join("\n", JetcdWatchIT.session(client, root.getKVClient(), base)));
+            output.put(
+                    "lease",
+                    JetcdScenario.run(
+                            member, client, clear(client), JetcdLeaseIT::grantsAndRevokes));
+            output.put(
+                    "election",
+                    JetcdScenario.run(
+                            member, client, clear(client), JetcdConcurrencyIT::elections));
+            output.put(
+                    "lock",
+                    JetcdScenario.run(member, client, clear(client), JetcdConcurrencyIT::locks));
+        }
+        return output;
+    }
+
+    /** Deletes all keys and returns the revision. */
+    private static long clear(Client client) {
+        ByteSequence zero = ByteSequence.from(new byte[1]);
+        DeleteOption all = DeleteOption.builder().withRange(zero).build();
+        return JetcdScenario.await(client.getKVClient().delete(zero, all))
+                .getHeader()
+                .getRevision();
+    }
+
+    private static void keepLeases(ProductionCluster cluster, String fault) throws Exception {
+        try (var leases = new LeaseLoad(cluster.channel())) {
+            cluster.remoteLeader();
+            leases.grant(LEASES);
+            // A new leader extends all leases, which would hide renewals that are too slow.
+            leases.assertAllOutliveTheirTtl();
+
+            cluster.remoteLeader();
+            cluster.moveLeader();
+            leases.awaitRound();
+
+            Member leader = cluster.remoteLeader();
+            if (fault.equals("kill")) leader.kill();
+            else leader.pause();
+            cluster.exclude(leader);
+            cluster.remoteLeader();
+            leases.assertAllOutliveTheirTtl();
+            leases.awaitRound();
+        }
+    }
+}

@@ -1,0 +1,165 @@
+package io.quorate.e2e.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.Processes;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The section of the README on clusters, typed in as it stands there, but for the ports; {@code
+ * etcdctl} is etcd's own.
+ */
+@Timeout(300)
+final class ReadmeClusterIT {
+    private static final Path README = Path.of("../../../docs/getting-started/local-cluster.md");
+    private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\\n(.*?)^```$");
+    private static final Pattern PORT = Pattern.compile("(127\\.0\\.0\\.1:)(\\d+)");
+
+    /** A row of the table of states: an endpoint that leads and is no learner. */
+    private static final String LEADER =
+            "(?m)^.*http://127\\.0\\.0\\.1:(\\d+) .*\\btrue\\b.*\\bfalse\\b.*$";
+
+    private static final String STATUS = "etcdctl endpoint status --cluster -w table";
+
+    private static final long TIMEOUT_SECONDS = 90;
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private final Map<String, Integer> ports = new HashMap<>();
+    private final List<Process> processes = new ArrayList<>();
+    private Path directory;
+
+    @AfterEach
+    void killProcesses() {
+        processes.forEach(Processes::kill);
+    }
+
+    @Test
+    @Tag("CS-01")
+    @Tag("CL-09")
+    void documentedCommandsFormClusterThatSurvivesLeaderKill() throws IOException {
+        directory = members.newDirectory("readme");
+        List<String> blocks = blocks();
+        String[] starts = blocks.get(0).split("(?m)^(?=bin/etcd )");
+        assertEquals(4, starts.length, blocks.get(0));
+        for (int i = 1; i < starts.length; i++) start(starts[0] + "exec " + starts[i]);
+
+        String[] lines = blocks.get(1).strip().split("\n");
+        String endpoints = lines[0];
+        assertTrue(endpoints.startsWith("export ETCDCTL_ENDPOINTS="), endpoints);
+        await(() -> sh(endpoints, "etcdctl endpoint health").exitCode() == 0);
+        Map<String, String> outputs = new HashMap<>();
+        for (int i = 1; i < lines.length; i++) {
+            String line = lines[i];
+            // Again after an election, which any of them may meet on a slow machine.
+            await(() -> {
+                Exec.Result result = sh(endpoints, line);
+                outputs.put(line, result.stdout());
+                boolean hasOneLeader = !line.equals(STATUS) || count(LEADER, result.stdout()) == 1;
+                return result.exitCode() == 0 && hasOneLeader;
+            });
+        }
+        assertEquals(3, count("\\bstarted\\b", outputs.get("etcdctl member list -w table")));
+        String status = outputs.get(STATUS);
+
+        // "Kill one, even the leader: reads and writes go on."
+        Matcher leader = Pattern.compile(LEADER).matcher(status);
+        assertTrue(leader.find(), status);
+        kill(Integer.parseInt(leader.group(1)));
+        await(() -> sh(endpoints, "etcdctl put greeting again").exitCode() == 0);
+        await(() ->
+                sh(endpoints, "etcdctl get greeting --print-value-only")
+                        .stdout()
+                        .strip()
+                        .equals("again"));
+    }
+
+    /** The commands of the section, with free ports and the programs' places. */
+    private List<String> blocks() throws IOException {
+        String text = Files.readString(README);
+        int begin = text.indexOf("## Start the members");
+        String section = text.substring(begin, text.indexOf("\n## ", begin));
+        List<String> blocks = new ArrayList<>();
+        Matcher block = BLOCK.matcher(section);
+        while (block.find()) {
+            blocks.add(
+                    PORT.matcher(block.group(1))
+                            .replaceAll(match -> match.group(1) + port(match.group(2))));
+        }
+        return blocks;
+    }
+
+    private int port(String documentedPort) {
+        return ports.computeIfAbsent(documentedPort, w -> Member.freePort());
+    }
+
+    private void start(String script) throws IOException {
+        String resolved = script.replace("exec bin/etcd", "exec " + Binaries.quorate());
+        ProcessBuilder builder = new ProcessBuilder("sh", "-ec", resolved);
+        builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));
+        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        builder.redirectErrorStream(true);
+        builder.redirectOutput(directory.resolve("log" + processes.size()).toFile());
+        processes.add(builder.directory(directory.toFile()).start());
+    }
+
+    /** The process that was told to listen for clients there. */
+    private void kill(int port) {
+        for (Process process : processes) {
+            String command = process.info().commandLine().orElse("");
+            if (command.contains("--listen-client-urls http://127.0.0.1:" + port)) {
+                Processes.kill(process);
+                return;
+            }
+        }
+        throw new AssertionError("nobody listens on " + port);
+    }
+
+    private Exec.Result sh(String preamble, String command) {
+        Path etcdctl = Binaries.etcdctl37();
+        String script =
+                "etcdctl() { " + etcdctl + " \"$@\"; }\n" + preamble + "\n" + command + "\n";
+        return Exec.run(List.of("sh", "-ec", script), Map.of(), "");
+    }
+
+    private void await(BooleanSupplier condition) throws IOException {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        while (!condition.getAsBoolean()) {
+            if (System.nanoTime() - deadline > 0) {
+                StringBuilder logs = new StringBuilder();
+                for (int i = 0; i < processes.size(); i++) {
+                    logs.append(Files.readString(directory.resolve("log" + i)));
+                }
+                throw new AssertionError("it did not become so\n" + logs);
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+        }
+    }
+
+    private static int count(String pattern, String text) {
+        return (int) Pattern.compile(pattern).matcher(text).results().count();
+    }
+}

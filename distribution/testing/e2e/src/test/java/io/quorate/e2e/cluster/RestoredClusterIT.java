@@ -1,0 +1,251 @@
+package io.quorate.e2e.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A snapshot becomes a smaller cluster at the addresses of the old one, while a member of the old
+ * one, which knows these addresses, lives on. A real etcd is put through the same, so that what is
+ * said is known to be etcd's.
+ */
+@Timeout(300)
+final class RestoredClusterIT {
+    private static final String OLD_TOKEN = "checks";
+    private static final String MISMATCH = "cluster ID mismatch";
+    private static final int KEYS = 30;
+
+    /** A member that nobody leads tries to be elected within this time. */
+    private static final long ELECTION_SECONDS = 2;
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    /** What was known before there was only one member left. */
+    private record OldCluster(Set<String> ids, String cluster, String stored, Path snapshot) {}
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ours", "etcd"})
+    @Tag("T15")
+    @Tag("UT-03")
+    @Tag("EX-08")
+    void survivingOldMemberNeitherJoinsNorDisruptsRestoredCluster(String server)
+            throws IOException {
+        boolean isQuorate = server.equals("ours");
+        Path tool = isQuorate ? Binaries.quorateEtcdutl() : Binaries.etcdutl37();
+        Cluster cluster =
+                new Cluster(members, isQuorate ? Binaries.quorate() : Binaries.etcd37())
+                        .withMember("a")
+                        .withMember("b")
+                        .withMember("c")
+                        .start();
+        Member a = cluster.member("a");
+        Member b = cluster.member("b");
+        Member survivor = cluster.member("c");
+        OldCluster old = save(cluster, survivor);
+        a.kill();
+        b.kill();
+        if (isQuorate) {
+            restore(tool, old, "other", List.of(a));
+            assertClustersIgnoreEachOther(cluster, survivor, old, List.of(a), 0);
+            a.kill();
+        }
+        // With their old token members have their old ids too.
+        List<Member> restored = List.of(a, b);
+        restore(tool, old, OLD_TOKEN, restored);
+        assertClustersIgnoreEachOther(cluster, survivor, old, restored, 2);
+
+        configureAsJoining(survivor, restored);
+        assertRejectedWithOldData(cluster, survivor, a);
+        assertRejectedWithoutData(survivor);
+
+        restored.forEach(Member::kill);
+        launch(restored);
+        for (Member member : restored) {
+            assertEquals(ids(cluster, a), ids(cluster, member));
+            assertEquals("restart", cluster.get(member, "after"));
+            assertEquals("", cluster.get(member, "late"));
+        }
+    }
+
+    private OldCluster save(Cluster cluster, Member survivor) {
+        for (int i = 0; i < KEYS; i++) cluster.putAt(survivor, "key" + i, "value" + i);
+        OldCluster old =
+                new OldCluster(
+                        ids(cluster, survivor),
+                        statusField(cluster, survivor, "cluster_id"),
+                        dumpKeys(cluster, survivor),
+                        members.newDirectory("files").resolve("saved.db"));
+        Exec.Result saved =
+                cluster.etcdctlAt(survivor, "snapshot", "save", old.snapshot().toString());
+        assertEquals(0, saved.exitCode(), saved::stderr);
+        cluster.put("late", "lost");
+        assertEquals("lost", cluster.get(survivor, "late"));
+        return old;
+    }
+
+    /** Starts the new cluster beside the old member, and neither has to do with the other. */
+    private static void assertClustersIgnoreEachOther(
+            Cluster cluster, Member survivor, OldCluster old, List<Member> restored, int oldIds) {
+        Member first = restored.getFirst();
+        CompletableFuture<String> mismatchLogged = first.whenLogged(MISMATCH);
+        launch(restored);
+        first.await(mismatchLogged);
+        Cluster.await(() -> survivor.log().contains(MISMATCH), survivor::diagnostics);
+
+        assertNotEquals(old.cluster(), statusField(cluster, first, "cluster_id"));
+        Set<String> ids = ids(cluster, first);
+        assertEquals(restored.size(), ids.size());
+        assertEquals(oldIds, ids.stream().filter(old.ids()::contains).count());
+        for (Member member : restored) {
+            assertEquals(ids, ids(cluster, member));
+            assertEquals(old.stored(), dumpKeys(cluster, member));
+        }
+        // Elections of its own, on a machine that is short of processors, are not that many.
+        cluster.await(() -> isTermStableForElectionTimeout(cluster, first));
+        assertTrue(survivor.isAlive(), survivor::diagnostics);
+        Exec.Result zombie =
+                cluster.etcdctlAt(survivor, "put", "x", "zombie", "--command-timeout=1s");
+        assertNotEquals(0, zombie.exitCode());
+        assertEquals("lost\n", serializableGet(cluster, survivor, "late"));
+        assertEquals("", serializableGet(cluster, survivor, "after"));
+    }
+
+    /** A member that disturbs a cluster with elections does so in each such time. */
+    private static boolean isTermStableForElectionTimeout(Cluster cluster, Member first) {
+        String term = statusField(cluster, first, "raft_term");
+        long start = System.nanoTime();
+        while (System.nanoTime() - start < TimeUnit.SECONDS.toNanos(ELECTION_SECONDS)) {
+            cluster.putAt(first, "after", "restore");
+        }
+        return term.equals(statusField(cluster, first, "raft_term"));
+    }
+
+    /** Its data count, and not what the flags tell of the new cluster. */
+    private static void assertRejectedWithOldData(Cluster cluster, Member survivor, Member first) {
+        survivor.kill();
+        CompletableFuture<String> mismatchLogged = survivor.whenLogged(MISMATCH);
+        CompletableFuture<String> ready = survivor.whenReady();
+        survivor.launch();
+        survivor.await(mismatchLogged);
+        cluster.putAt(first, "after", "restart");
+        assertFalse(ready.isDone(), survivor::diagnostics);
+        survivor.kill();
+    }
+
+    /** Nobody has added it. */
+    private static void assertRejectedWithoutData(Member survivor) throws IOException {
+        delete(survivor.dataDir());
+        survivor.launch();
+        assertEquals(1, survivor.awaitExit(), survivor::diagnostics);
+        assertTrue(survivor.log().contains("error validating peerURLs"), survivor::diagnostics);
+        assertTrue(survivor.log().contains("member count is unequal"), survivor::diagnostics);
+    }
+
+    /** Where members of the old cluster had their data, those of the new one have theirs. */
+    private static void restore(Path tool, OldCluster old, String token, List<Member> all)
+            throws IOException {
+        for (Member member : all) {
+            delete(member.dataDir());
+            restore(tool, old.snapshot(), member, initialClusterOf(all), token);
+        }
+    }
+
+    private static void restore(
+            Path tool, Path snapshot, Member member, String initialCluster, String token) {
+        member.addFlags("--initial-cluster", initialCluster, "--initial-cluster-token", token);
+        List<String> line = new ArrayList<>(List.of(tool.toString(), "snapshot", "restore"));
+        line.addAll(List.of(snapshot.toString(), "--name", member.name()));
+        line.addAll(List.of("--data-dir", member.dataDir().toString()));
+        line.addAll(List.of("--initial-cluster", initialCluster, "--initial-cluster-token", token));
+        line.addAll(List.of("--initial-advertise-peer-urls", member.peerUrl()));
+        Map<String, String> environment = Map.of("JAVA_HOME", System.getProperty("java.home"));
+        Exec.Result result = Exec.run(line, environment, "");
+        assertEquals(0, result.exitCode(), result::stderr);
+    }
+
+    private static String initialClusterOf(List<Member> all) {
+        return all.stream()
+                .map(member -> member.name() + "=" + member.peerUrl())
+                .collect(Collectors.joining(","));
+    }
+
+    /** Gives the old member the flags of one that was added. */
+    private static void configureAsJoining(Member survivor, List<Member> restored) {
+        List<Member> all = new ArrayList<>(restored);
+        all.add(survivor);
+        survivor.addFlags(
+                "--initial-cluster", initialClusterOf(all), "--initial-cluster-state", "existing");
+    }
+
+    private static void launch(List<Member> restored) {
+        List<CompletableFuture<String>> ready = restored.stream().map(Member::whenReady).toList();
+        restored.forEach(Member::launch);
+        for (int i = 0; i < restored.size(); i++) restored.get(i).await(ready.get(i));
+    }
+
+    /** The ids of the members, as one of them lists them. */
+    private static Set<String> ids(Cluster cluster, Member member) {
+        Exec.Result list = cluster.etcdctlAt(member, "member", "list", "--command-timeout=30s");
+        assertEquals(0, list.exitCode(), () -> list.stderr() + member.diagnostics());
+        return list.stdout()
+                .lines()
+                .map(line -> line.substring(0, line.indexOf(',')))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** All keys, values, revisions and versions. */
+    private static String dumpKeys(Cluster cluster, Member member) {
+        Exec.Result all = cluster.etcdctlAt(member, "get", "", "--prefix", "-w", "fields");
+        assertEquals(0, all.exitCode(), () -> all.stderr() + member.diagnostics());
+        assertTrue(all.stdout().contains("\"Count\" : " + KEYS), all::stdout);
+        return all.stdout().replaceAll("\"(ClusterID|MemberID|RaftTerm)\" : \\d+\n", "");
+    }
+
+    /** What a member has, whether or not it is led. */
+    private static String serializableGet(Cluster cluster, Member member, String key) {
+        return cluster.etcdctlAt(member, "get", key, "--consistency=s", "--print-value-only")
+                .stdout();
+    }
+
+    private static String statusField(Cluster cluster, Member member, String field) {
+        String status = cluster.etcdctlAt(member, "endpoint", "status", "-w", "json").stdout();
+        Matcher matcher = Pattern.compile("\"" + field + "\":(\\d+)").matcher(status);
+        assertTrue(matcher.find(), () -> status + member.diagnostics());
+        return matcher.group(1);
+    }
+
+    private static void delete(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) Files.delete(file);
+        }
+    }
+}

@@ -1,0 +1,452 @@
+package io.quorate.e2e.fault;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.Message;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.StatusRuntimeException;
+import io.quorate.e2e.fault.FuzzV2Requests.Route;
+import io.quorate.e2e.fault.FuzzV3Requests.Rpc;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Stateful API fuzzing of a three-member cluster with mixed storage backends.
+ *
+ * <p>Each round sends every mutating request of gRPC, the JSON gateway, the console and the v2 API
+ * in random order, with valid, borderline and malformed fields, and kills one member or all of them
+ * with a request in flight. Invariants: no member exits or logs an unhandled exception, every
+ * member restarts, hashes agree, the stored state can be read, and a snapshot saves and restores.
+ *
+ * <p>The default is one round; {@code -Dfuzz.seconds=N} adds rounds for N seconds. {@code -Dseed=N}
+ * selects the requests, but not their timing or the member IDs.
+ */
+final class ApiFuzzIT {
+    private static final long SEED = Long.getLong("seed", 1);
+    private static final int SECONDS = Integer.getInteger("fuzz.seconds", 0);
+    private static final Path SOURCES = Path.of(System.getProperty("quorate.base", ""));
+
+    /** A request that takes longer counts as rejected; it may still be applied. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    private static final Duration LOCK_TIMEOUT = Duration.ofMillis(300);
+    private static final int ROUNDS_PER_SNAPSHOT = 4;
+    private static final int EXTRA_PASSES = 3;
+    private static final int REQUESTS_WHILE_DOWN = 60;
+    private static final int REQUESTS_REPORTED = 10;
+
+    private static final Set<String> READ_ONLY_RPCS =
+            Set.of(
+                    "AuthStatus",
+                    "Check",
+                    "Hash",
+                    "HashKV",
+                    "Leader",
+                    "LeaseLeases",
+                    "LeaseTimeToLive",
+                    "List",
+                    "MemberList",
+                    "Observe",
+                    "Range",
+                    "RangeStream",
+                    "RoleGet",
+                    "RoleList",
+                    "Snapshot",
+                    "Status",
+                    "UserGet",
+                    "UserList",
+                    "Watch");
+
+    /** Endpoints that render what the mutating requests stored. */
+    private static final List<String> READS =
+            List.of(
+                    "GET /metrics",
+                    "GET /health",
+                    "GET /v2/keys/?recursive=true",
+                    "GET /v2/members",
+                    "GET /v2/stats/leader",
+                    "GET /v2/auth/users",
+                    "GET /v2/auth/roles",
+                    "POST /console/ask/cluster",
+                    "POST /console/ask/accounts",
+                    "POST /console/ask/leases",
+                    "POST /console/ask/queues");
+
+    private static final MethodDescriptor.Marshaller<byte[]> RAW =
+            new MethodDescriptor.Marshaller<>() {
+                @Override
+                public InputStream stream(byte[] bytes) {
+                    return new ByteArrayInputStream(bytes);
+                }
+
+                @Override
+                public byte[] parse(InputStream stream) {
+                    try {
+                        return stream.readAllBytes();
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                }
+            };
+
+    /** One kind of request on one API. */
+    private record Operation(
+            String api, String name, boolean changesMembership, Supplier<Request> generator) {}
+
+    /** A generated request; sending it returns the error, or an empty string on success. */
+    private record Request(String description, Function<Member, String> sender) {}
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private final Random random = new Random(SEED);
+    private final FuzzValues values = new FuzzValues(random);
+    private final Deque<String> recent = new ArrayDeque<>();
+    private final Map<String, Integer> counts = new TreeMap<>();
+    private final Set<String> accepted = new TreeSet<>();
+    private HttpClient http;
+    private FuzzCluster cluster;
+
+    @Test
+    void everyMutatingRpcHasAGenerator() throws IOException {
+        Set<String> declared = find("api/proto/src/main/protobuf", "(?m)^\\s*rpc (\\w+)", false);
+        declared.removeAll(READ_ONLY_RPCS);
+
+        assertEquals(declared, names(FuzzV3Requests.MUTATING.stream().map(Rpc::name)));
+    }
+
+    @Test
+    void everyMutatingV2RouteHasAGenerator() throws IOException {
+        String handler = "(?s)@(?:PUT|POST|DELETE|PATCH)\\b.*?public \\w+ (\\w+)\\(";
+
+        assertEquals(
+                find("engine/services/v2/src/main/java", handler, true),
+                names(Stream.of(Route.values()).map(route -> route.handler)));
+    }
+
+    private static Set<String> names(Stream<String> names) {
+        return names.collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Returns the first group of every match in the files below a source directory. */
+    private static Set<String> find(String directory, String regex, boolean qualified)
+            throws IOException {
+        Set<String> found = new TreeSet<>();
+        try (Stream<Path> files = Files.walk(SOURCES.resolve(directory))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                String prefix =
+                        qualified ? file.getFileName().toString().replace(".java", ".") : "";
+                Pattern.compile(regex)
+                        .matcher(Files.readString(file))
+                        .results()
+                        .forEach(match -> found.add(prefix + match.group(1)));
+            }
+        }
+        return found;
+    }
+
+    @Test
+    void clusterSurvivesArbitraryRequestsAndKills() {
+        System.out.printf("API fuzzer: -Dseed=%d -Dfuzz.seconds=%d%n", SEED, SECONDS);
+        http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        try (FuzzCluster started = new FuzzCluster(members)) {
+            cluster = started;
+            fuzz();
+        } catch (AssertionError e) {
+            throw new AssertionError(
+                    "-Dseed=%d; last requests:%n%s%n%s"
+                            .formatted(SEED, String.join("\n", recent), e.getMessage()),
+                    e);
+        } finally {
+            http.shutdownNow();
+            System.out.println("API fuzzer: " + counts);
+        }
+    }
+
+    private void fuzz() {
+        String root = "{\"user\":\"root\",\"password\":\"" + FuzzCluster.ROOT_PASSWORD + "\"}";
+        Request addV2Root =
+                http("PUT", "/v2/auth/users/root", "application/json", utf8(root), TIMEOUT);
+        Cluster.await(() -> addV2Root.sender.apply(anyMember()).isEmpty(), () -> ": no v2 root");
+        List<Operation> operations = operations();
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
+        boolean last = false;
+        for (int round = 1; !last; round++) {
+            // Restarts take most of the time, so later rounds send more requests per kill.
+            for (int pass = 0; round > 1 && pass < EXTRA_PASSES; pass++) {
+                Collections.shuffle(operations, random);
+                operations.forEach(this::run);
+            }
+            Collections.shuffle(operations, random);
+            round(operations);
+            cluster.reset();
+            cluster.requireEqualHashes();
+            requireReadable();
+            count("rounds");
+            last = System.nanoTime() - end >= 0;
+            if (last || round % ROUNDS_PER_SNAPSHOT == 0) {
+                cluster.requireRestorableSnapshot(anyMember(), values.oneOf("file", "xodus"));
+                count("snapshots restored");
+            }
+        }
+        cluster.requireAlive();
+        cluster.requireNoLoggedFaults();
+        for (String api : List.of("grpc", "json", "console", "v2")) {
+            assertTrue(counts.containsKey(api + " accepted"), api + " accepted no request");
+        }
+        Set<String> neverAccepted = names(operations.stream().map(Operation::name));
+        neverAccepted.removeAll(accepted);
+        System.out.println("API fuzzer: never accepted: " + neverAccepted);
+    }
+
+    /** Invariant: nothing that was stored makes an endpoint fail on all members. */
+    private void requireReadable() {
+        for (String endpoint : READS) {
+            Request request = read(endpoint, Duration.ofSeconds(30));
+            Cluster.await(
+                    () -> cluster.running().stream().map(request.sender).anyMatch(String::isEmpty),
+                    () -> ": " + endpoint + ": " + request.sender.apply(anyMember()));
+        }
+    }
+
+    private Request read(String endpoint, Duration timeout) {
+        String[] parts = endpoint.split(" ");
+        byte[] body = utf8(parts[0].equals("GET") ? "" : "{}");
+        return http(parts[0], parts[1], "application/json", body, timeout);
+    }
+
+    private void round(List<Operation> operations) {
+        int killAt = operations.size() / 2 + values.below(operations.size() / 2);
+        for (int i = 0; i < operations.size(); i++) {
+            if (i == killAt) killDuring(operations.get(i), operations);
+            else run(operations.get(i));
+        }
+    }
+
+    /** Sends a request, and reverts its effect if that would block the requests that follow. */
+    private void run(Operation operation) {
+        Member recipient = anyMember();
+        String error = generate(operation, recipient).sender.apply(recipient);
+        cluster.requireAlive();
+        count(operation.api + (error.isEmpty() ? " accepted" : " rejected"));
+        if (error.isEmpty()) accepted.add(operation.name);
+        cluster.logInIfNeeded(recipient, error);
+        // Three running members are a quorum of four or five voters.
+        if (operation.changesMembership) cluster.limitUnstartedMembers(1);
+        if (error.contains("corrupt cluster") || error.contains("space exceeded")) {
+            if (values.percent(30)) cluster.disarmAlarms();
+        }
+    }
+
+    private void killDuring(Operation inFlight, List<Operation> operations) {
+        cluster.limitUnstartedMembers(0);
+        List<Member> victims = values.percent(25) ? cluster.running() : List.of(anyMember());
+        Member recipient = anyMember();
+        Request request = generate(inFlight, recipient);
+        var sent =
+                CompletableFuture.supplyAsync(
+                        () -> request.sender.apply(recipient), Thread::startVirtualThread);
+        LockSupport.parkNanos(values.below(5_000_000));
+        for (Member victim : victims) {
+            cluster.kill(victim);
+            remember("kill -9 " + victim.name());
+            count("kills");
+        }
+        sent.join();
+        // Two members are no quorum if the request in flight added a voter.
+        if (victims.size() == 1 && !inFlight.changesMembership) {
+            for (int i = 0; i < REQUESTS_WHILE_DOWN; i++) {
+                Operation operation = values.oneOf(operations);
+                if (!operation.changesMembership) run(operation);
+            }
+        }
+        cluster.restart();
+        cluster.limitUnstartedMembers(1);
+    }
+
+    private Request generate(Operation operation, Member recipient) {
+        Request request = operation.generator.get();
+        remember(recipient.name() + " " + operation.api + " " + request.description);
+        return request;
+    }
+
+    private void remember(String event) {
+        if (recent.size() == REQUESTS_REPORTED) recent.removeFirst();
+        recent.add(event.substring(0, Math.min(event.length(), 300)));
+    }
+
+    private void count(String event) {
+        counts.merge(event, 1, Integer::sum);
+    }
+
+    private Member anyMember() {
+        return values.oneOf(cluster.running());
+    }
+
+    // ---- requests
+
+    /** Returns the operations of one round, each as often as its weight says. */
+    private List<Operation> operations() {
+        var v3 = new FuzzV3Requests(values, cluster);
+        var v2 = new FuzzV2Requests(values, cluster);
+        List<Operation> operations = new ArrayList<>();
+        for (Rpc rpc : FuzzV3Requests.MUTATING) {
+            Map<String, Supplier<Request>> apis = new TreeMap<>();
+            apis.put("grpc", () -> grpc(rpc, v3.next(rpc)));
+            apis.put("json", () -> json("/v3", rpc, v3.next(rpc)));
+            if (consoleServes(rpc)) {
+                apis.put("console", () -> json("/console/v3", rpc, v3.next(rpc)));
+            }
+            apis.forEach((api, generator) ->
+                    operations.addAll(
+                            Collections.nCopies(
+                                    rpc.weight(),
+                                    new Operation(
+                                            api, rpc.name(), rpc.changesMembership(), generator))));
+        }
+        for (Route route : Route.values()) {
+            Supplier<Request> generator = () -> v2(route, v2.next(route));
+            operations.addAll(
+                    Collections.nCopies(
+                            route.weight,
+                            new Operation(
+                                    "v2", route.handler, route.changesMembership(), generator)));
+        }
+        for (String read : READS) {
+            Request request = read(read, TIMEOUT);
+            operations.add(new Operation("read", read, false, () -> request));
+        }
+        return operations;
+    }
+
+    /** Probes with invalid JSON, so that a call that is added to the console is fuzzed too. */
+    private boolean consoleServes(Rpc rpc) {
+        Request probe =
+                http(
+                        "POST",
+                        "/console/v3" + rpc.path(),
+                        "application/json",
+                        utf8("["),
+                        Duration.ofSeconds(60));
+        return !probe.sender.apply(anyMember()).startsWith("404");
+    }
+
+    private Request grpc(Rpc rpc, Message message) {
+        var method =
+                rpc.method().toBuilder(RAW, RAW).setType(MethodDescriptor.MethodType.UNARY).build();
+        byte[] body = sometimesCorrupt(message.toByteArray(), rpc.changesMembership());
+        return new Request(
+                rpc.name() + " " + FuzzV3Requests.json(message),
+                recipient -> {
+                    try {
+                        cluster.call(
+                                recipient, method, body, rpc.blocks() ? LOCK_TIMEOUT : TIMEOUT);
+                        return "";
+                    } catch (StatusRuntimeException e) {
+                        return e.getMessage();
+                    }
+                });
+    }
+
+    private Request json(String prefix, Rpc rpc, Message message) {
+        byte[] body = sometimesCorrupt(utf8(FuzzV3Requests.json(message)), rpc.changesMembership());
+        return http(
+                "POST",
+                prefix + rpc.path(),
+                "application/json",
+                body,
+                rpc.blocks() ? LOCK_TIMEOUT : TIMEOUT);
+    }
+
+    private Request v2(Route route, FuzzV2Requests.Request request) {
+        byte[] body = sometimesCorrupt(utf8(request.body()), route.changesMembership());
+        return http(request.method(), request.target(), request.contentType(), body, TIMEOUT);
+    }
+
+    /** A membership change only gets a bad first byte: a mutated URL could name another host. */
+    private byte[] sometimesCorrupt(byte[] body, boolean changesMembership) {
+        if (!values.percent(8)) return body;
+        if (!changesMembership || body.length == 0) return values.corrupt(body);
+        body[0] = 0;
+        return body;
+    }
+
+    private Request http(String method, String target, String type, byte[] body, Duration timeout) {
+        String start = new String(body, 0, Math.min(body.length, 300), StandardCharsets.UTF_8);
+        return new Request(
+                method + " " + target + " " + start,
+                recipient -> {
+                    String origin = "http://" + recipient.endpoint();
+                    HttpRequest.Builder request =
+                            HttpRequest.newBuilder(URI.create(origin + target))
+                                    .method(method, HttpRequest.BodyPublishers.ofByteArray(body))
+                                    .header("Content-Type", type);
+                    if (target.startsWith("/console/")) {
+                        request.header("Origin", origin).header("X-Quorate-Console", "1");
+                    }
+                    if (target.startsWith("/v2/")) {
+                        byte[] login = utf8("root:" + FuzzCluster.ROOT_PASSWORD);
+                        request.header(
+                                "Authorization",
+                                "Basic " + Base64.getEncoder().encodeToString(login));
+                    } else if (!cluster.token().isEmpty()) {
+                        request.header("Authorization", cluster.token());
+                    }
+                    return send(request.build(), timeout);
+                });
+    }
+
+    private String send(HttpRequest request, Duration timeout) {
+        var pending = http.sendAsync(request, HttpResponse.BodyHandlers.ofString());
+        try {
+            var response =
+                    pending.copy().orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS).join();
+            return response.statusCode() < 300 ? "" : response.statusCode() + " " + response.body();
+        } catch (CompletionException e) {
+            pending.cancel(true);
+            return e.toString();
+        }
+    }
+
+    private static byte[] utf8(String string) {
+        return string.getBytes(StandardCharsets.UTF_8);
+    }
+}

@@ -1,0 +1,385 @@
+package io.quorate.e2e.fault;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.RetryPolicy;
+import io.quorate.api.client.Watch;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.AuthDisableRequest;
+import io.quorate.api.proto.AuthEnableRequest;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthRoleAddRequest;
+import io.quorate.api.proto.AuthRoleGetRequest;
+import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
+import io.quorate.api.proto.AuthRoleRevokePermissionRequest;
+import io.quorate.api.proto.AuthStatusRequest;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.AuthUserChangePasswordRequest;
+import io.quorate.api.proto.AuthUserGetRequest;
+import io.quorate.api.proto.AuthUserGrantRoleRequest;
+import io.quorate.api.proto.AuthUserRevokeRoleRequest;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.auth.Permission;
+import io.quorate.api.proto.mvcc.Event;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.FaultInjectingCluster;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Auth goes on and off and roles change while clients write and members are killed (SIGKILL). What
+ * was answered is what has happened, and all members end with the same keys, users and roles: an
+ * entry that was committed under other rights than it is applied with would part them for ever.
+ *
+ * <p>{@code -Dauth.kills=100} is a long run, {@code -Dseed=N} repeats the order of changes and
+ * kills. Changes and kills are paced by writes, so that there are as many around each on any
+ * machine.
+ */
+@Timeout(7200)
+final class AuthKillIT {
+    private static final int KILLS = Integer.getInteger("auth.kills", 3);
+    private static final long SEED = Long.getLong("seed", System.nanoTime());
+    private static final int CLIENTS = 4;
+    private static final int WRITERS = 64;
+    private static final int WRITES_BETWEEN_KILLS = 1000;
+    private static final int RESPONSES_BETWEEN_CHANGES = 200;
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+    private static final String LAST_KEY = "w/end";
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private final AtomicLong writes = new AtomicLong();
+    private final AtomicLong rejections = new AtomicLong();
+    private final AtomicInteger changes = new AtomicInteger();
+    private final List<Client> clients = new ArrayList<>();
+    private volatile boolean stopped;
+
+    @Test
+    @Tag("T3")
+    @Tag("T20")
+    @Tag("T24")
+    void membersAgreeOnPermissionsAcrossAuthChangesAndKills() throws Exception {
+        System.out.printf("auth kill test: -Dseed=%d -Dauth.kills=%d%n", SEED, KILLS);
+        List<String> storage = List.of("file", "xodus", "file");
+        // The lowest cost: clients log in after each change, and that is not what is tested.
+        try (FaultInjectingCluster cluster =
+                new FaultInjectingCluster(members, "tcp", storage, "--bcrypt-cost=4")) {
+            Client root = client(cluster, "root");
+            createUsersAndRole(root);
+            List<Writer> writers = new ArrayList<>();
+            List<Thread> threads = new ArrayList<>();
+            for (int i = 0; i < CLIENTS; i++) client(cluster, "u" + i % 2);
+            for (int i = 0; i < WRITERS; i++) {
+                Writer writer = new Writer("w/" + i, clients.get(1 + i % CLIENTS));
+                writers.add(writer);
+                threads.add(Thread.ofVirtual().start(writer));
+            }
+            threads.add(Thread.ofVirtual().start(() -> changeAuthRandomly(root)));
+            long start = System.nanoTime();
+            kill(cluster);
+            until(() -> changes.get() > KILLS && rejections.get() > 0);
+            stopped = true;
+            for (Thread thread : threads) thread.join();
+            System.out.printf(
+                    "auth kill test: %d writes (%d/s), %d refused, %d changes, %d kills%n",
+                    writes.get(),
+                    writes.get() * 1_000_000_000L / (System.nanoTime() - start),
+                    rejections.get(),
+                    changes.get(),
+                    KILLS);
+            until(() -> call(root, AuthGrpc.getAuthDisableMethod(), disable()).isOk());
+            verifyHistory(root, writers);
+            assertMembersAgree(cluster);
+        } finally {
+            stopped = true;
+            clients.forEach(Client::close);
+        }
+    }
+
+    private void kill(FaultInjectingCluster cluster) {
+        Random random = new Random(SEED);
+        for (int i = 0; i < KILLS; i++) {
+            awaitWrites(WRITES_BETWEEN_KILLS);
+            var victim = cluster.nodes().get(random.nextInt(cluster.nodes().size()));
+            victim.kill();
+            // The others go on meanwhile, and it comes back far behind or not.
+            awaitWrites(random.nextInt(WRITES_BETWEEN_KILLS));
+            victim.start();
+        }
+        awaitWrites(WRITES_BETWEEN_KILLS);
+    }
+
+    private void awaitWrites(int count) {
+        long target = writes.get() + count;
+        until(() -> writes.get() >= target);
+    }
+
+    private static void until(BooleanSupplier condition) {
+        Cluster.await(condition, () -> "; seed " + SEED);
+    }
+
+    private Client client(FaultInjectingCluster cluster, String user) {
+        String[] endpoints =
+                cluster.nodes().stream()
+                        .map(FaultInjectingCluster.Node::endpoint)
+                        .toArray(String[]::new);
+        Client client =
+                Client.connect(
+                        ClientConfig.of(endpoints)
+                                .withTimeouts(REQUEST_TIMEOUT, REQUEST_TIMEOUT)
+                                .withCredentials(user, "password"));
+        clients.add(client);
+        return client;
+    }
+
+    // ---- users and roles
+
+    private static AuthDisableRequest disable() {
+        return AuthDisableRequest.getDefaultInstance();
+    }
+
+    private static AuthUserGrantRoleRequest grant(String user, String role) {
+        return AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build();
+    }
+
+    private static AuthRoleGrantPermissionRequest permission(String end) {
+        return AuthRoleGrantPermissionRequest.newBuilder()
+                .setName("r")
+                .setPerm(
+                        Permission.newBuilder()
+                                .setPermType(Permission.Type.READWRITE)
+                                .setKey(ByteString.copyFromUtf8("w/"))
+                                .setRangeEnd(ByteString.copyFromUtf8(end)))
+                .build();
+    }
+
+    private static void createUsersAndRole(Client root) {
+        for (String name : List.of("root", "u0", "u1")) {
+            ensureApplied(
+                    root,
+                    AuthGrpc.getUserAddMethod(),
+                    AuthUserAddRequest.newBuilder().setName(name).setPassword("password").build());
+        }
+        ensureApplied(root, AuthGrpc.getUserGrantRoleMethod(), grant("root", "root"));
+        ensureApplied(
+                root,
+                AuthGrpc.getRoleAddMethod(),
+                AuthRoleAddRequest.newBuilder().setName("r").build());
+        ensureApplied(root, AuthGrpc.getRoleGrantPermissionMethod(), permission("w0"));
+        for (String name : List.of("u0", "u1")) {
+            ensureApplied(root, AuthGrpc.getUserGrantRoleMethod(), grant(name, "r"));
+        }
+    }
+
+    /** Again after an election; the first may have been done though nobody was told. */
+    private static <Q, S> void ensureApplied(
+            Client client, MethodDescriptor<Q, S> method, Q request) {
+        until(() -> {
+            Status status = call(client, method, request);
+            return status.isOk() || String.valueOf(status.getDescription()).contains("already");
+        });
+    }
+
+    /** Each change may be in vain, as when it is the second of its kind. */
+    private void changeAuthRandomly(Client root) {
+        Random random = new Random(SEED + 1);
+        while (!stopped) {
+            long target = writes.get() + rejections.get() + RESPONSES_BETWEEN_CHANGES;
+            until(() -> stopped || writes.get() + rejections.get() >= target);
+            String user = "u" + random.nextInt(2);
+            Status status =
+                    switch (random.nextInt(9)) {
+                        case 0, 1 ->
+                                call(
+                                        root,
+                                        AuthGrpc.getAuthEnableMethod(),
+                                        AuthEnableRequest.getDefaultInstance());
+                        case 2 -> call(root, AuthGrpc.getAuthDisableMethod(), disable());
+                        case 3 ->
+                                call(
+                                        root,
+                                        AuthGrpc.getUserRevokeRoleMethod(),
+                                        AuthUserRevokeRoleRequest.newBuilder()
+                                                .setName(user)
+                                                .setRole("r")
+                                                .build());
+                        case 4, 5 ->
+                                call(root, AuthGrpc.getUserGrantRoleMethod(), grant(user, "r"));
+                        case 6 ->
+                                call(
+                                        root,
+                                        AuthGrpc.getRoleRevokePermissionMethod(),
+                                        AuthRoleRevokePermissionRequest.newBuilder()
+                                                .setRole("r")
+                                                .setKey(ByteString.copyFromUtf8("w/"))
+                                                .setRangeEnd(ByteString.copyFromUtf8("w0"))
+                                                .build());
+                        case 7 ->
+                                call(
+                                        root,
+                                        AuthGrpc.getRoleGrantPermissionMethod(),
+                                        permission(random.nextInt(4) == 0 ? "w/2" : "w0"));
+                        default ->
+                                call(
+                                        root,
+                                        AuthGrpc.getUserChangePasswordMethod(),
+                                        AuthUserChangePasswordRequest.newBuilder()
+                                                .setName(user)
+                                                .setPassword("password")
+                                                .build());
+                    };
+            if (status.isOk()) changes.incrementAndGet();
+        }
+    }
+
+    private static <Q, S> Status call(Client client, MethodDescriptor<Q, S> method, Q request) {
+        return status(() -> client.call(method, request, RetryPolicy.NON_IDEMPOTENT));
+    }
+
+    private static Status status(Runnable call) {
+        try {
+            call.run();
+            return Status.OK;
+        } catch (StatusRuntimeException failure) {
+            return failure.getStatus();
+        }
+    }
+
+    /** Writes ever greater numbers to a key of its own. */
+    private final class Writer implements Runnable {
+        final String key;
+        final Set<Long> acknowledged = ConcurrentHashMap.newKeySet();
+        final Set<Long> rejected = ConcurrentHashMap.newKeySet();
+        private final Client client;
+
+        Writer(String key, Client client) {
+            this.key = key;
+            this.client = client;
+        }
+
+        @Override
+        public void run() {
+            for (long number = 0; !stopped; number++) {
+                String value = Long.toString(number);
+                Status status = status(() -> client.kv().put(key, value));
+                switch (status.getCode()) {
+                    case OK -> {
+                        acknowledged.add(number);
+                        writes.incrementAndGet();
+                    }
+                    case PERMISSION_DENIED,
+                            UNAUTHENTICATED,
+                            INVALID_ARGUMENT,
+                            FAILED_PRECONDITION -> {
+                        rejected.add(number);
+                        rejections.incrementAndGet();
+                    }
+                    // Nobody knows.
+                    default -> {}
+                }
+            }
+        }
+    }
+
+    // ---- the judge
+
+    private static void verifyHistory(Client root, List<Writer> writers) {
+        until(() -> status(() -> root.kv().put(LAST_KEY, "")).isOk());
+        Map<String, List<Long>> history = new TreeMap<>();
+        var request =
+                WatchCreateRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("w/"))
+                        .setRangeEnd(ByteString.copyFromUtf8("w0"))
+                        .setStartRevision(1);
+        try (Watch watch = root.watch(request.build())) {
+            for (boolean sawLastKey = false; !sawLastKey; ) {
+                for (Event event : watch.next().orElseThrow().getEventsList()) {
+                    String key = event.getKv().getKey().toStringUtf8();
+                    sawLastKey |= key.equals(LAST_KEY);
+                    if (key.equals(LAST_KEY)) continue;
+                    history.computeIfAbsent(key, first -> new ArrayList<>())
+                            .add(Long.parseLong(event.getKv().getValue().toStringUtf8()));
+                }
+            }
+        }
+        for (Writer writer : writers) {
+            List<Long> values = history.getOrDefault(writer.key, List.of());
+            assertEquals(
+                    values.stream().sorted().distinct().toList(),
+                    values,
+                    "in order, and each once");
+            assertTrue(Set.copyOf(values).containsAll(writer.acknowledged), "a write is lost");
+            for (long value : values) {
+                assertFalse(writer.rejected.contains(value), "a refused write was done: " + value);
+            }
+        }
+    }
+
+    /** Each member is asked by itself, and answers once it has all that the others have. */
+    private static void assertMembersAgree(FaultInjectingCluster cluster) {
+        Set<String> states = new HashSet<>();
+        for (FaultInjectingCluster.Node node : cluster.nodes()) {
+            try (Client client = node.client()) {
+                until(() -> status(() -> client.kv().get(LAST_KEY)).isOk());
+                long revision = client.kv().get(LAST_KEY).orElseThrow().getModRevision();
+                states.add(
+                        "revision %d, hash %08x, %s"
+                                .formatted(
+                                        revision,
+                                        client.maintenance().hashKv(revision).getHash(),
+                                        authState(client)));
+            }
+        }
+        assertEquals(1, states.size(), () -> "seed " + SEED + ": members differ: " + states);
+    }
+
+    private static String authState(Client client) {
+        var status =
+                client.call(
+                        AuthGrpc.getAuthStatusMethod(),
+                        AuthStatusRequest.getDefaultInstance(),
+                        RetryPolicy.IDEMPOTENT);
+        List<Object> parts = new ArrayList<>();
+        parts.add(status.getEnabled() + " at " + status.getAuthRevision());
+        for (String user : List.of("root", "u0", "u1")) {
+            parts.add(
+                    client.call(
+                                    AuthGrpc.getUserGetMethod(),
+                                    AuthUserGetRequest.newBuilder().setName(user).build(),
+                                    RetryPolicy.IDEMPOTENT)
+                            .getRolesList());
+        }
+        parts.add(
+                client.call(
+                                AuthGrpc.getRoleGetMethod(),
+                                AuthRoleGetRequest.newBuilder().setRole("r").build(),
+                                RetryPolicy.IDEMPOTENT)
+                        .getPermList());
+        return parts.toString();
+    }
+}

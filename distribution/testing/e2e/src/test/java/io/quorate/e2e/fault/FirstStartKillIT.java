@@ -1,0 +1,181 @@
+package io.quorate.e2e.fault;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Kills a member with SIGKILL at a step of its first start; the same command line must then start
+ * it. A step is a directory creation, a rename or an fsync; see {@link StepKiller}.
+ *
+ * <p>By default each test kills at one random step ({@code -Dseed=N}). {@code
+ * -Dfirststart.stride=1} kills at every step, a larger stride at every Nth; {@code
+ * -Dfirststart.storage=xodus} selects the storage plugin.
+ */
+final class FirstStartKillIT {
+    private static final int STRIDE = Integer.getInteger("firststart.stride", 0);
+    private static final String STORAGE = System.getProperty("firststart.storage", "file");
+    private static final int MAX_RANDOM_STEP = 60;
+    private static final Pattern ADDED = Pattern.compile("Member +([0-9a-f]+) added");
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    /** One kill and restart. */
+    private interface Round {
+        /** Returns false if the member served before it reached the step. */
+        boolean run(int step) throws Exception;
+    }
+
+    @Test
+    void bootstrapResumesAfterAKill() throws Exception {
+        atSteps(
+                "bootstrap",
+                step -> {
+                    Member member = create();
+                    boolean reached = killAndRestart(member, step);
+                    etcdctl(member, "put", "key", "value");
+                    member.kill();
+                    return reached;
+                });
+    }
+
+    @Test
+    void discoveryResumesAfterAKill() throws Exception {
+        Member service = members.start("service", Binaries.quorate());
+        atSteps(
+                "discovery",
+                step -> {
+                    etcdctl(service, "put", "/_etcd/registry/t" + step + "/_config/size", "1");
+                    Member member =
+                            create().asClusterMember()
+                                    .addFlags(
+                                            "--name=m1",
+                                            "--discovery-token=t" + step,
+                                            "--discovery-endpoints=http://" + service.endpoint());
+                    boolean reached = killAndRestart(member, step);
+                    etcdctl(member, "put", "key", "value");
+                    member.kill();
+                    return reached;
+                });
+    }
+
+    @Test
+    void joinBySnapshotResumesAfterAKill() throws Exception {
+        Member leader =
+                members.start(
+                        "leader",
+                        Binaries.quorate(),
+                        "--snapshot-count=1",
+                        "--snapshot-catchup-entries=1");
+        // Enough for a checkpoint, after which the log no longer begins at index 1.
+        for (int i = 0; i < 30; i++) etcdctl(leader, "put", "key", "value");
+        atSteps(
+                "join by snapshot",
+                step -> {
+                    Member joiner = create().asClusterMember();
+                    Matcher added =
+                            ADDED.matcher(
+                                    etcdctl(
+                                            leader,
+                                            "member",
+                                            "add",
+                                            "m2",
+                                            "--learner",
+                                            "--peer-urls=" + joiner.peerUrl()));
+                    assertTrue(added.find());
+                    joiner.addFlags(
+                            "--name=m2",
+                            "--initial-cluster-state=existing",
+                            "--initial-cluster=m1=" + leader.peerUrl() + ",m2=" + joiner.peerUrl());
+                    boolean reached = killAndRestart(joiner, step);
+                    assertTrue(
+                            joiner.log().contains("receiving database snapshot"),
+                            joiner::diagnostics);
+                    assertEquals("key\nvalue\n", etcdctl(joiner, "get", "key", "--consistency=s"));
+                    assertEquals(1, joiner.metric("etcd_server_is_learner"));
+                    joiner.kill();
+                    etcdctl(leader, "member", "remove", added.group(1));
+                    return reached;
+                });
+    }
+
+    @Test
+    void forceNewClusterResumesAfterAKill() throws Exception {
+        Member member = create();
+        member.start();
+        etcdctl(member, "put", "key", "value");
+        member.addFlags("--force-new-cluster");
+        atSteps(
+                "--force-new-cluster",
+                step -> {
+                    // A second voter that never starts takes the quorum away.
+                    etcdctl(
+                            member,
+                            "member",
+                            "add",
+                            "lost",
+                            "--peer-urls=http://127.0.0.1:" + Member.freePort());
+                    member.kill();
+                    boolean reached = killAndRestart(member, step);
+                    assertEquals("key\nvalue\n", etcdctl(member, "get", "key"));
+                    assertEquals(1, etcdctl(member, "member", "list").lines().count());
+                    return reached;
+                });
+    }
+
+    private Member create() {
+        return members.create(
+                "member",
+                Binaries.quorate(),
+                "--storage-log=" + STORAGE,
+                "--storage-state=" + STORAGE);
+    }
+
+    private static void atSteps(String scenario, Round round) throws Exception {
+        if (STRIDE == 0) {
+            long seed = Long.getLong("seed", System.nanoTime());
+            int step = 1 + new Random(seed).nextInt(MAX_RANDOM_STEP);
+            System.out.println(scenario + ": seed " + seed + ", step " + step);
+            round.run(step);
+            return;
+        }
+        int kills = 0;
+        while (round.run(1 + kills * STRIDE)) kills++;
+        System.out.println(scenario + ": killed at " + kills + " steps");
+        assertTrue(kills > 0, "the member reached no step");
+    }
+
+    private static boolean killAndRestart(Member member, int step) throws Exception {
+        boolean reached = StepKiller.launchAndKill(member, step);
+        member.start();
+        return reached;
+    }
+
+    private static String etcdctl(Member member, String... arguments) {
+        List<String> command = new ArrayList<>();
+        command.add(Binaries.etcdctl37().toString());
+        command.addAll(
+                List.of(
+                        "--endpoints=" + member.endpoint(),
+                        "--dial-timeout=60s",
+                        "--command-timeout=60s"));
+        command.addAll(List.of(arguments));
+        Exec.Result result = Exec.run(command, Map.of(), "");
+        assertEquals(0, result.exitCode(), result.stderr());
+        return result.stdout();
+    }
+}

@@ -1,0 +1,166 @@
+package io.quorate.e2e.fault;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.common.util.concurrent.Futures;
+import com.google.protobuf.ByteString;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.proto.AlarmMember;
+import io.quorate.api.proto.AlarmRequest;
+import io.quorate.api.proto.AlarmRequest.AlarmAction;
+import io.quorate.api.proto.AlarmType;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.EtcdClient;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A file system that is really full: the member refuses writes and goes on to serve reads; with
+ * more space it takes writes again, and has all that it acknowledged. Needs the right to mount.
+ */
+public final class FullDiskScenario {
+    private static final int VALUE_BYTES = 256 << 10;
+    private static final int MAX_PUTS = 2000;
+
+    private FullDiskScenario() {}
+
+    /** False, and nothing done, where mounting is not allowed. */
+    public static boolean runScenario(Members members, Path executable, String log, String state) {
+        long seed = Long.getLong("seed", System.nanoTime());
+        System.out.println("full disk test: -Dseed=" + seed);
+        Path directory = members.newDirectory("small");
+        if (!mount(directory)) return false;
+        try {
+            Member member =
+                    members.createIn(
+                            directory,
+                            "full",
+                            executable,
+                            "--storage-log=" + log,
+                            "--storage-state=" + state);
+            member.start();
+            int acknowledged;
+            try (EtcdClient client = new EtcdClient(member)) {
+                acknowledged = fill(client, member, seed);
+                assertTrue(acknowledged > 0, member::diagnostics);
+                assertKeysPresent(client, acknowledged, seed);
+                assertEquals(1, alarms(client, AlarmAction.GET), member::diagnostics);
+                assertTrue(isRejectedForSpace(client, seed), member::diagnostics);
+
+                run("mount", "-o", "remount,size=512m", directory.toString());
+                assertTrue(
+                        isRejectedForSpace(client, seed),
+                        "until the alarm is cleared" + member.diagnostics());
+                Cluster.await(
+                        () -> {
+                            alarms(client, AlarmAction.DEACTIVATE);
+                            return !isRejectedForSpace(client, seed);
+                        },
+                        member::diagnostics);
+                put(client, acknowledged, seed);
+                acknowledged++;
+            }
+            member.kill();
+            member.start();
+            try (EtcdClient client = new EtcdClient(member)) {
+                assertKeysPresent(client, acknowledged, seed);
+            }
+            member.kill();
+            return true;
+        } finally {
+            run("umount", "-l", directory.toString());
+        }
+    }
+
+    private static boolean mount(Path directory) {
+        Exec.Result result =
+                Exec.run(
+                        List.of("mount", "-t", "tmpfs", "-o", "size=96m", "tmpfs", "" + directory),
+                        Map.of(),
+                        "");
+        if (result.exitCode() != 0) System.out.println("no small file system: " + result.stderr());
+        return result.exitCode() == 0;
+    }
+
+    private static void run(String... command) {
+        Exec.Result result = Exec.run(List.of(command), Map.of(), "");
+        assertEquals(0, result.exitCode(), result.stderr());
+    }
+
+    /** Puts until there is no space; how many were acknowledged. */
+    private static int fill(EtcdClient client, Member member, long seed) {
+        for (int i = 0; i < MAX_PUTS; i++) {
+            try {
+                put(client, i, seed);
+            } catch (StatusRuntimeException failure) {
+                // The one that finds the disk full waits for space, and ends like any that is late.
+                Cluster.await(() -> isRejectedForSpace(client, seed), member::diagnostics);
+                return i;
+            }
+        }
+        throw new AssertionError("the disk is larger than it should be" + member.diagnostics());
+    }
+
+    /** Whether a put is refused for want of space, in etcd's words. */
+    private static boolean isRejectedForSpace(EtcdClient client, long seed) {
+        try {
+            put(client, -1, seed);
+            return false;
+        } catch (StatusRuntimeException e) {
+            return "etcdserver: mvcc: database space exceeded"
+                    .equals(e.getStatus().getDescription());
+        }
+    }
+
+    /** Asks for the alarms, or clears them; how many there are, or were. */
+    private static int alarms(EtcdClient client, AlarmAction action) {
+        AlarmRequest.Builder request =
+                AlarmRequest.newBuilder().setAction(AlarmAction.GET).setAlarm(AlarmType.NOSPACE);
+        List<AlarmMember> active =
+                Futures.getUnchecked(client.maintenance.alarm(request.build())).getAlarmsList();
+        if (action == AlarmAction.DEACTIVATE) {
+            for (AlarmMember alarm : active) {
+                request.setAction(action).setMemberID(alarm.getMemberID());
+                Futures.getUnchecked(client.maintenance.alarm(request.build()));
+            }
+        }
+        return active.size();
+    }
+
+    private static void assertKeysPresent(EtcdClient client, int acknowledged, long seed) {
+        for (int i = 0; i < acknowledged; i++) {
+            RangeResponse response =
+                    client.kvBlocking.range(RangeRequest.newBuilder().setKey(key(i)).build());
+            assertEquals(1, response.getCount(), "key " + i + " of " + acknowledged);
+            assertEquals(value(seed, i), response.getKvs(0).getValue());
+        }
+    }
+
+    private static void put(EtcdClient client, int i, long seed) {
+        client.kvBlocking
+                .withDeadlineAfter(60, TimeUnit.SECONDS)
+                .put(PutRequest.newBuilder().setKey(key(i)).setValue(value(seed, i)).build());
+    }
+
+    private static ByteString key(int i) {
+        return ByteString.copyFromUtf8("key" + i);
+    }
+
+    private static ByteString value(long seed, int i) {
+        byte[] bytes = new byte[VALUE_BYTES];
+        new Random(seed + i).nextBytes(bytes);
+        return ByteString.copyFrom(bytes);
+    }
+}

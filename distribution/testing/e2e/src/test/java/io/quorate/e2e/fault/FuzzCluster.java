@@ -1,0 +1,404 @@
+package io.quorate.e2e.fault;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import io.quorate.api.proto.AlarmMember;
+import io.quorate.api.proto.AlarmRequest;
+import io.quorate.api.proto.AuthDisableRequest;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthRoleListRequest;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.AuthUserGrantRoleRequest;
+import io.quorate.api.proto.AuthUserListRequest;
+import io.quorate.api.proto.AuthenticateRequest;
+import io.quorate.api.proto.ClusterGrpc;
+import io.quorate.api.proto.HashKVRequest;
+import io.quorate.api.proto.HashRequest;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.MemberListRequest;
+import io.quorate.api.proto.MemberRemoveRequest;
+import io.quorate.api.proto.MemberUpdateRequest;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.StatusRequest;
+import io.quorate.api.proto.StatusResponse;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.EtcdClient;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+
+/**
+ * The three-member cluster of {@link ApiFuzzIT}: kills and restarts its members, reverts valid
+ * requests that would block the rest of the run, and checks the invariants. Only {@link #call} and
+ * {@link #token} are thread-safe.
+ */
+final class FuzzCluster implements AutoCloseable {
+    static final String ROOT_PASSWORD = "root-password";
+
+    private static final Duration ADMIN_TIMEOUT = Duration.ofSeconds(10);
+    private static final Metadata.Key<String> TOKEN =
+            Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** Log messages that show an unhandled exception in a member that keeps running. */
+    private static final List<String> FAULTS =
+            List.of("failed unexpectedly", "Exception in thread", "StackOverflowError");
+
+    /** A change of the peer URLs of a member. */
+    record Update(long id, List<String> peerUrls) {}
+
+    private final Members processes;
+    private final List<Member> all;
+    private final List<Member> running = new ArrayList<>();
+    private final Map<Member, EtcdClient> clients = new ConcurrentHashMap<>();
+    private final Map<Long, Member> byId = new TreeMap<>();
+    private List<io.quorate.api.proto.Member> unstarted = List.of();
+    private volatile String token = "";
+    private int roundRobin;
+
+    /** Starts the members. One replays a long log after a kill; two often need a snapshot. */
+    FuzzCluster(Members processes) {
+        this.processes = processes;
+        String[] shortLog = {"--snapshot-count=2", "--snapshot-catchup-entries=5"};
+        Cluster cluster =
+                new Cluster(processes, Binaries.quorate())
+                        .withMember("a", "--storage-log=file", "--storage-state=file")
+                        .withMember("b", "--storage-log=xodus", "--storage-state=xodus")
+                        .withMember("c", "--storage-log=xodus", "--storage-state=file")
+                        .configureInitialCluster();
+        all =
+                List.of(
+                        cluster.member("a"),
+                        cluster.member("b").addFlags(shortLog),
+                        cluster.member("c").addFlags(shortLog));
+        for (Member member : all) {
+            member.addFlags("--bcrypt-cost=4", "--strict-reconfig-check=false", "--max-learners=3");
+        }
+        restart();
+        for (Member member : all) {
+            byId.put(retry(member, this::status).getHeader().getMemberId(), member);
+        }
+        retry(target -> {
+            var users =
+                    admin(
+                            target,
+                            AuthGrpc.getUserListMethod(),
+                            AuthUserListRequest.getDefaultInstance());
+            var root = AuthUserAddRequest.newBuilder().setName("root").setPassword(ROOT_PASSWORD);
+            return users.getUsersCount() > 0
+                    ? users
+                    : admin(target, AuthGrpc.getUserAddMethod(), root.build());
+        });
+        reset();
+    }
+
+    List<Member> running() {
+        return List.copyOf(running);
+    }
+
+    /** Returns the last token of the user root; empty before auth was first enabled. */
+    String token() {
+        return token;
+    }
+
+    /** Sends a request as root and returns its one response. */
+    <Q, R> R call(Member target, MethodDescriptor<Q, R> method, Q request, Duration timeout) {
+        Metadata headers = new Metadata();
+        if (!token.isEmpty()) headers.put(TOKEN, token);
+        Channel channel =
+                ClientInterceptors.intercept(
+                        clients.get(target).channel,
+                        MetadataUtils.newAttachHeadersInterceptor(headers));
+        return ClientCalls.blockingUnaryCall(
+                channel, method, CallOptions.DEFAULT.withDeadlineAfter(timeout), request);
+    }
+
+    private <Q, R> R admin(Member target, MethodDescriptor<Q, R> method, Q request) {
+        return call(target, method, request, ADMIN_TIMEOUT);
+    }
+
+    /** Gets a new token if the error shows that the last one is missing or invalid. */
+    void logInIfNeeded(Member target, String error) {
+        if (!error.contains("invalid auth token") && !error.contains("user name is empty")) return;
+        var root = AuthenticateRequest.newBuilder().setName("root").setPassword(ROOT_PASSWORD);
+        try {
+            token = "";
+            token = admin(target, AuthGrpc.getAuthenticateMethod(), root.build()).getToken();
+        } catch (StatusRuntimeException e) {
+            // Auth is off or there is no leader; the next rejected request tries again.
+        }
+    }
+
+    private <T> T retry(Function<Member, T> action) {
+        return retry(running.get(roundRobin++ % running.size()), action);
+    }
+
+    /** Repeats an action until it returns a result instead of null or an error. */
+    private <T> T retry(Member target, Function<Member, T> action) {
+        var result = new AtomicReference<T>();
+        var error = new AtomicReference<>("");
+        Cluster.await(
+                () -> {
+                    requireAlive();
+                    try {
+                        result.set(action.apply(target));
+                    } catch (StatusRuntimeException e) {
+                        error.set(e.getMessage());
+                        logInIfNeeded(target, e.getMessage());
+                    }
+                    return result.get() != null;
+                },
+                () -> "; last error at " + target.name() + ": " + error.get());
+        return result.get();
+    }
+
+    private StatusResponse status(Member target) {
+        return admin(target, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+    }
+
+    long revision() {
+        return retry(this::status).getHeader().getRevision();
+    }
+
+    // ---- membership
+
+    long runningMemberId(FuzzValues values) {
+        return values.oneOf(List.copyOf(byId.keySet()));
+    }
+
+    /** Returns the ID of a member that the fuzzer added, or an unknown ID if there is none. */
+    long unstartedMemberId(FuzzValues values) {
+        return unstarted.isEmpty() ? 7 : values.oneOf(unstarted).getID();
+    }
+
+    /** Returns an update after which every running member still has its real URL. */
+    Update memberUpdate(FuzzValues values) {
+        List<String> urls = values.peerUrls();
+        if (values.percent(70)) return new Update(values.number(unstartedMemberId(values)), urls);
+        long id = runningMemberId(values);
+        // Peers try the URLs in turn, so hundreds of dead ones would cut the member off.
+        List<String> kept = new ArrayList<>(urls.subList(0, Math.min(urls.size(), 2)));
+        kept.add(byId.get(id).peerUrl());
+        return new Update(id, kept);
+    }
+
+    /** Removes added members until at most this many voters and two learners are left. */
+    void limitUnstartedMembers(int voters) {
+        retry(target -> {
+            unstarted =
+                    members(target).stream()
+                            .filter(member -> !byId.containsKey(member.getID()))
+                            .toList();
+            for (boolean learner : List.of(false, true)) {
+                var sameKind = unstarted.stream().filter(m -> m.getIsLearner() == learner).toList();
+                if (sameKind.size() <= (learner ? 2 : voters)) continue;
+                var remove = MemberRemoveRequest.newBuilder().setID(sameKind.getFirst().getID());
+                admin(target, ClusterGrpc.getMemberRemoveMethod(), remove.build());
+                return null;
+            }
+            return unstarted;
+        });
+    }
+
+    private List<io.quorate.api.proto.Member> members(Member target) {
+        var list = MemberListRequest.newBuilder().setLinearizable(true).build();
+        return admin(target, ClusterGrpc.getMemberListMethod(), list).getMembersList();
+    }
+
+    // ---- recovery from valid requests
+
+    /** Disarms all alarms, which would reject the writes that follow. */
+    void disarmAlarms() {
+        retry(target -> {
+            var alarms =
+                    admin(
+                            target,
+                            MaintenanceGrpc.getAlarmMethod(),
+                            AlarmRequest.getDefaultInstance());
+            for (AlarmMember alarm : alarms.getAlarmsList()) {
+                var disarm =
+                        AlarmRequest.newBuilder()
+                                .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                                .setMemberID(alarm.getMemberID())
+                                .setAlarmValue(alarm.getAlarmValue());
+                admin(target, MaintenanceGrpc.getAlarmMethod(), disarm.build());
+            }
+            return alarms;
+        });
+    }
+
+    /** Disables auth and alarms, and restores the peer URLs and the role of the user root. */
+    void reset() {
+        retry(target ->
+                admin(
+                        target,
+                        AuthGrpc.getAuthDisableMethod(),
+                        AuthDisableRequest.getDefaultInstance()));
+        var grant = AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build();
+        retry(target -> admin(target, AuthGrpc.getUserGrantRoleMethod(), grant));
+        disarmAlarms();
+        limitUnstartedMembers(0);
+        byId.forEach((id, member) -> {
+            var update = MemberUpdateRequest.newBuilder().setID(id).addPeerURLs(member.peerUrl());
+            retry(target -> admin(target, ClusterGrpc.getMemberUpdateMethod(), update.build()));
+        });
+    }
+
+    // ---- faults
+
+    /** Sends SIGKILL to a member. */
+    void kill(Member member) {
+        requireAlive();
+        running.remove(member);
+        member.kill();
+    }
+
+    /** Starts the members that are down. Invariant: each of them serves again. */
+    void restart() {
+        List<Member> down = all.stream().filter(member -> !running.contains(member)).toList();
+        List<CompletableFuture<String>> ready = down.stream().map(Member::whenReady).toList();
+        down.forEach(Member::launch);
+        for (int i = 0; i < down.size(); i++) {
+            down.get(i).await(ready.get(i));
+            connect(down.get(i));
+        }
+        running.clear();
+        running.addAll(all);
+    }
+
+    /** Opens a new channel, which has no reconnect backoff. */
+    private void connect(Member member) {
+        EtcdClient old = clients.put(member, new EtcdClient(member));
+        if (old != null) old.close();
+    }
+
+    // ---- invariants
+
+    /** Invariant: no member exits unless it is killed. */
+    void requireAlive() {
+        for (Member member : running) {
+            assertTrue(member.isAlive(), () -> member.name() + " exited" + member.diagnostics());
+        }
+    }
+
+    /** Invariant: all members have the same keys, v2 nodes, leases, members, users and roles. */
+    void requireEqualHashes() {
+        List<List<Long>> hashes = new ArrayList<>();
+        Cluster.await(
+                () -> {
+                    hashes.clear();
+                    for (Member member : all) hashes.add(retry(member, this::hashes));
+                    return new HashSet<>(hashes).size() == 1;
+                },
+                () -> ": revision, store hash and key hash differ between members: " + hashes);
+    }
+
+    private List<Long> hashes(Member target) {
+        var store =
+                admin(target, MaintenanceGrpc.getHashMethod(), HashRequest.getDefaultInstance());
+        return List.of(store.getHeader().getRevision(), (long) store.getHash(), keyHash(target, 0));
+    }
+
+    private long keyHash(Member target, long revision) {
+        var request = HashKVRequest.newBuilder().setRevision(revision).build();
+        return admin(target, MaintenanceGrpc.getHashKVMethod(), request).getHash();
+    }
+
+    /** Invariant: a snapshot of the member restores to the same keys, users and roles. */
+    void requireRestorableSnapshot(Member source, String storage) {
+        var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("snapshot")).build();
+        long revision =
+                retry(source, target -> admin(target, KVGrpc.getPutMethod(), put))
+                        .getHeader()
+                        .getRevision();
+        Member restored = processes.create("restored", Binaries.quorate());
+        Path file = restored.directory().resolve("snapshot.db");
+        run(
+                Binaries.etcdctl37(),
+                "--endpoints=" + source.endpoint(),
+                "--dial-timeout=30s",
+                "snapshot",
+                "save",
+                file.toString());
+        run(
+                Binaries.quorateEtcdutl(),
+                "snapshot",
+                "restore",
+                file.toString(),
+                "--name=m1",
+                "--data-dir=" + restored.dataDir(),
+                "--initial-cluster=m1=" + restored.peerUrl(),
+                "--initial-advertise-peer-urls=" + restored.peerUrl(),
+                "--storage-log=" + storage,
+                "--storage-state=" + storage);
+        restored.addFlags("--storage-log=" + storage, "--storage-state=" + storage).start();
+        connect(restored);
+        Function<Member, List<?>> content =
+                target ->
+                        List.of(
+                                keyHash(target, revision),
+                                admin(
+                                                target,
+                                                AuthGrpc.getUserListMethod(),
+                                                AuthUserListRequest.getDefaultInstance())
+                                        .getUsersList(),
+                                admin(
+                                                target,
+                                                AuthGrpc.getRoleListMethod(),
+                                                AuthRoleListRequest.getDefaultInstance())
+                                        .getRolesList());
+        assertEquals(retry(source, content), retry(restored, content));
+        clients.remove(restored).close();
+        restored.kill();
+    }
+
+    private static void run(Path program, String... arguments) {
+        List<String> command = new ArrayList<>(List.of(arguments));
+        command.addFirst(program.toString());
+        Exec.Result result =
+                Exec.run(command, Map.of("JAVA_HOME", System.getProperty("java.home")), "");
+        assertEquals(0, result.exitCode(), () -> command + ": " + result.stderr());
+    }
+
+    /** Invariant: no request ends in an unhandled exception. */
+    void requireNoLoggedFaults() {
+        for (Member member : all) {
+            List<String> faults =
+                    member.log()
+                            .lines()
+                            .filter(line -> FAULTS.stream().anyMatch(line::contains))
+                            .limit(5)
+                            .toList();
+            assertEquals(List.of(), faults, member.name());
+        }
+    }
+
+    @Override
+    public void close() {
+        clients.values().forEach(EtcdClient::close);
+    }
+}

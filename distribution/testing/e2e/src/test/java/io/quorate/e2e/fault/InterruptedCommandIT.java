@@ -1,0 +1,387 @@
+package io.quorate.e2e.fault;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.cli.StartupErrorIT;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.ReleaseArtifacts;
+
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Commands that write files are atomic: after SIGKILL, SIGTERM or a full disk, the result is
+ * complete or is not used, the source is unharmed, and the same command succeeds when repeated.
+ *
+ * <p>{@code src/test/c/file-faults.c} injects the fault at a chosen file system call of the real
+ * process. {@code -Dinterrupt.step=N} replaces the chosen calls by every N-th call.
+ */
+final class InterruptedCommandIT {
+    private static final int STEP = Integer.getInteger("interrupt.step", 0);
+    private static final String INJECTED = "injected fault at ";
+    private static final String ROOT = "--user=root:secret";
+    private static final String[] FAST_ELECTION_FLAGS = {
+        "--heartbeat-interval=20", "--election-timeout=200"
+    };
+
+    @RegisterExtension static final Members MEMBERS = Members.perClass();
+
+    private static Path library;
+    private static Path source;
+    private static Path snapshot;
+
+    private enum Kind {
+        KILL,
+        TERM,
+        ENOSPC
+    }
+
+    /** A fault before the n-th call that matches a pattern. */
+    private record Fault(Kind kind, String pattern, int count) {
+        Fault(Kind kind, String pattern) {
+            this(kind, pattern, 1);
+        }
+
+        Map<String, String> environment(Path root) {
+            return Map.of(
+                    "LD_PRELOAD", library.toString(),
+                    "FAULT", kind.name(),
+                    "FAULT_ROOT", root.toString(),
+                    "FAULT_PATTERN", pattern,
+                    "FAULT_COUNT", Integer.toString(count));
+        }
+    }
+
+    private interface Scenario {
+        /** Runs in a new directory, and returns whether the command reached the fault. */
+        boolean run(Fault fault) throws IOException;
+    }
+
+    /** Makes a killed member with keys of both APIs and auth on, and a snapshot of it. */
+    @BeforeAll
+    static void createSource() {
+        Path directory = MEMBERS.newDirectory("faults");
+        boolean compiler = ReleaseArtifacts.trySh(directory, "command -v cc").exitCode() == 0;
+        Assumptions.assumeTrue(
+                compiler || System.getenv("CI") != null, "no cc; see src/test/sh/c-compiler.sh");
+        library = directory.resolve("file-faults.so");
+        Path code = Path.of("src/test/c/file-faults.c").toAbsolutePath();
+        ReleaseArtifacts.sh(directory, "cc -shared -fPIC -o \"$1\" \"$2\" -ldl", library, code);
+        snapshot = directory.resolve("snapshot.db");
+        Member member = MEMBERS.start("source", Binaries.quorate(), "--enable-v2");
+        String v2 = "ETCDCTL_API=2 \"$1\" --endpoints=http://$2 --total-timeout=60s set /old v2";
+        ReleaseArtifacts.sh(directory, v2, Binaries.etcdctl34(), member.endpoint());
+        succeed(etcdctl(member, "put", "key", "value"));
+        succeed(etcdctl(member, "user", "add", "root:secret"));
+        succeed(etcdctl(member, "auth", "enable"));
+        succeed(etcdctl(member, ROOT, "snapshot", "save", snapshot));
+        member.kill();
+        source = member.dataDir();
+    }
+
+    @Test
+    void migrateIntoAnEmptyDirectoryIsAtomic() throws IOException {
+        inject(
+                fault -> {
+                    Member target = member();
+                    Files.createDirectory(target.dataDir());
+                    return createsDataDirectory(
+                            fault,
+                            target.addFlags("--storage-state=xodus"),
+                            etcdutl(
+                                    "migrate",
+                                    "--data-dir",
+                                    source,
+                                    "--into",
+                                    target.dataDir(),
+                                    "--storage-state=xodus"));
+                },
+                new Fault(Kind.TERM, "write */log/*.wal*"),
+                new Fault(Kind.ENOSPC, "write */state/*.xd"));
+    }
+
+    @Test
+    void restoreWithAWalDirectoryIsAtomic() throws IOException {
+        inject(
+                fault -> {
+                    Member target = member();
+                    String wal = "--wal-dir=" + target.directory().resolve("wal");
+                    return createsDataDirectory(
+                            fault,
+                            target.addFlags(wal),
+                            etcdutl(
+                                    "snapshot",
+                                    "restore",
+                                    snapshot,
+                                    "--data-dir",
+                                    target.dataDir(),
+                                    wal));
+                },
+                new Fault(Kind.KILL, "write */state/*.table"));
+    }
+
+    @Test
+    void backupIsAtomic() throws IOException {
+        inject(
+                fault -> {
+                    Member target = member();
+                    return createsDataDirectory(
+                            fault,
+                            target,
+                            etcdutl(
+                                    "backup",
+                                    "--data-dir",
+                                    source,
+                                    "--backup-dir",
+                                    target.dataDir()));
+                },
+                new Fault(Kind.KILL, "write */log/*.wal"));
+    }
+
+    @Test
+    void migrateOfV2KeysAndDefragAreAtomic() throws IOException {
+        inject(
+                fault -> {
+                    Member copy = member();
+                    ReleaseArtifacts.sh(copy.directory(), "cp -R \"$1\" data", source);
+                    boolean reached = false;
+                    for (List<String> command :
+                            List.of(
+                                    etcdutl("migrate", "--v2-keys", "--data-dir", copy.dataDir()),
+                                    etcdutl("defrag", "--data-dir", copy.dataDir()))) {
+                        reached |= reached(run(command, fault, copy.directory()));
+                        succeed(command);
+                    }
+                    copy.start();
+                    assertHoldsSource(copy);
+                    assertEquals("/old\nv2\n", succeed(etcdctl(copy, ROOT, "get", "/old")));
+                    copy.kill();
+                    return reached;
+                },
+                new Fault(Kind.KILL, "rename */MANIFEST"));
+    }
+
+    @Test
+    void snapshotSaveKeepsThePreviousFileUntilTheNewOneIsComplete() throws IOException {
+        Member member = member();
+        member.start();
+        inject(
+                fault -> {
+                    Path directory = MEMBERS.newDirectory("save");
+                    Path file = Files.copy(snapshot, directory.resolve("saved.db"));
+                    List<String> save =
+                            command(
+                                    Binaries.quorateEtcdctl(),
+                                    "--dial-timeout=60s",
+                                    "--endpoints",
+                                    member.endpoint(),
+                                    "snapshot",
+                                    "save",
+                                    file);
+                    boolean reached = reached(run(save, fault, directory));
+                    if (Files.mismatch(snapshot, file) >= 0) assertRestores(file);
+                    succeed(save);
+                    assertNotEquals(-1, Files.mismatch(snapshot, file));
+                    assertEquals(List.of("saved.db"), names(directory));
+                    assertRestores(file);
+                    return reached;
+                },
+                new Fault(Kind.TERM, "write *.part"));
+        member.kill();
+    }
+
+    @Test
+    void pluginIsInstalledAndRemovedAtomically() throws IOException {
+        Path jar =
+                StartupErrorIT.buildPluginWithMissingNativeLibrary(
+                        MEMBERS.newDirectory("jar").resolve("acme"));
+        inject(
+                fault -> {
+                    Path directory = MEMBERS.newDirectory("plugins");
+                    Path installed = directory.resolve("acme");
+                    List<String> install = plugins(directory, "install", jar);
+                    boolean reached = reached(run(install, fault, directory));
+                    if (Files.notExists(installed)) succeed(install);
+                    assertEquals("acme: as installed\n", succeed(plugins(directory, "verify")));
+                    List<String> remove = plugins(directory, "remove", "acme");
+                    reached |= reached(run(remove, fault, directory));
+                    if (Files.exists(installed)) {
+                        succeed(plugins(directory, "verify"));
+                        succeed(remove);
+                    }
+                    assertFalse(Files.exists(installed));
+                    return reached;
+                },
+                new Fault(Kind.KILL, "rename *"));
+    }
+
+    @Test
+    void memberStartsAfterItsCertificateGenerationWasInterrupted() throws IOException {
+        inject(
+                fault -> {
+                    Member member = member().withTls().addFlags("--auto-tls", "--peer-auto-tls");
+                    fault.environment(member.dataDir().resolve("fixtures"))
+                            .forEach(member::withEnv);
+                    boolean started = starts(member);
+                    member.kill();
+                    assertTrue(starts(member.withEnv("LD_PRELOAD", "")), member::diagnostics);
+                    member.kill();
+                    return !started || member.log().contains(INJECTED);
+                },
+                new Fault(Kind.KILL, "write */key.pem*"));
+    }
+
+    @Test
+    void packagerPublishesOnlyCompleteFilesAndCleansUpAfterAKilledRun() throws IOException {
+        Path recipe =
+                Files.writeString(MEMBERS.newDirectory("recipe").resolve("own.yml"), "name: own");
+        inject(
+                fault -> {
+                    Path into = MEMBERS.newDirectory("dist");
+                    Path pack = Binaries.home().resolve("bin/quorate-pack");
+                    List<String> command =
+                            command(pack, recipe, "--formats=tarball", "--into", into);
+                    boolean reached = reached(run(command, fault, into));
+                    ReleaseArtifacts.sh(
+                            into,
+                            """
+                            for file in *.tar.gz; do [ ! -e "$file" ] || gzip -t "$file"; done
+                            [ ! -e SHA256SUMS ] || sha256sum -c SHA256SUMS
+                            """);
+                    succeed(command);
+                    ReleaseArtifacts.sh(into, "sha256sum -c SHA256SUMS");
+                    assertEquals(3, names(into).size(), names(into)::toString);
+                    return reached;
+                },
+                new Fault(Kind.KILL, "write */SHA256SUMS*"));
+    }
+
+    /** Runs a scenario with the chosen faults, or in the long variant with all kinds in turn. */
+    private static void inject(Scenario scenario, Fault... chosen) throws IOException {
+        if (STEP == 0) {
+            for (Fault fault : chosen) assertTrue(scenario.run(fault), "never reached: " + fault);
+            return;
+        }
+        for (int i = 0; ; i++) {
+            Fault fault = new Fault(Kind.values()[i % Kind.values().length], "*", 1 + i * STEP);
+            System.out.println(fault);
+            if (!scenario.run(fault)) return;
+        }
+    }
+
+    private static boolean createsDataDirectory(Fault fault, Member target, List<String> command)
+            throws IOException {
+        Exec.Result result = run(command, fault, target.directory());
+        if (Files.notExists(target.dataDir()) || names(target.dataDir()).isEmpty()) {
+            // Only a command that could not even create its first directory leaves no trace.
+            assertTrue(result.stderr().contains(INJECTED + "mkdir"), result::toString);
+            succeed(command);
+            target.start();
+        } else if (!starts(target)) {
+            assertNotEquals(0, result.exitCode());
+            assertTrue(target.log().contains("run that command again"), target::diagnostics);
+            succeed(command);
+            target.start();
+        }
+        assertHoldsSource(target);
+        target.kill();
+        return reached(result);
+    }
+
+    private static void assertHoldsSource(Member member) {
+        Exec.Result anonymous = Exec.run(etcdctl(member, "get", "key"), Map.of(), "");
+        assertTrue(anonymous.stderr().contains("user name is empty"), "auth is off: " + anonymous);
+        assertEquals("key\nvalue\n", succeed(etcdctl(member, ROOT, "get", "key")));
+    }
+
+    private static void assertRestores(Path file) {
+        Path restored = MEMBERS.newDirectory("restored");
+        succeed(command(Binaries.etcdutl37(), "snapshot", "restore", file, "--data-dir", restored));
+    }
+
+    /** Returns whether a member serves clients; otherwise it has exited with an error. */
+    private static boolean starts(Member member) {
+        CompletableFuture<String> ready = member.whenReady();
+        member.launch();
+        try {
+            ready.orTimeout(120, TimeUnit.SECONDS).join();
+            return true;
+        } catch (CompletionException e) {
+            assertNotEquals(0, member.awaitExit(), member::diagnostics);
+            return false;
+        }
+    }
+
+    private static Member member() {
+        return MEMBERS.create("target", Binaries.quorate(), FAST_ELECTION_FLAGS)
+                .withEnv("QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+    }
+
+    private static Exec.Result run(List<String> command, Fault fault, Path root) {
+        Map<String, String> environment = new HashMap<>(fault.environment(root));
+        environment.put("QUORATE_AOT", "off");
+        Exec.Result result = Exec.run(command, environment, "");
+        assertFalse(result.stderr().contains("\tat "), "a stack trace: " + result.stderr());
+        if (!reached(result)) assertEquals(0, result.exitCode(), result::toString);
+        return result;
+    }
+
+    private static boolean reached(Exec.Result result) {
+        return result.stderr().contains(INJECTED);
+    }
+
+    private static String succeed(List<String> command) {
+        Exec.Result result = Exec.run(command, Map.of(), "");
+        assertEquals(0, result.exitCode(), () -> command + ": " + result);
+        return result.stdout();
+    }
+
+    private static List<String> etcdctl(Member member, Object... args) {
+        List<String> command = command(Binaries.etcdctl37(), args);
+        command.add("--endpoints=" + member.endpoint());
+        command.addAll(List.of("--dial-timeout=60s", "--command-timeout=60s"));
+        return command;
+    }
+
+    private static List<String> etcdutl(Object... args) {
+        return command(Binaries.quorateEtcdutl(), args);
+    }
+
+    private static List<String> plugins(Path directory, Object... args) {
+        List<String> command = command(Binaries.quorate(), args);
+        command.addAll(1, List.of("plugins", "--plugins-dir=" + directory));
+        return command;
+    }
+
+    private static List<String> command(Path program, Object... args) {
+        List<String> command = new ArrayList<>(List.of(program.toString()));
+        for (Object arg : args) command.add(arg.toString());
+        return command;
+    }
+
+    private static List<String> names(Path directory) throws IOException {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.map(entry -> entry.getFileName().toString()).sorted().toList();
+        }
+    }
+}

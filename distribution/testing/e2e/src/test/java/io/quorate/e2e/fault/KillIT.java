@@ -1,0 +1,386 @@
+package io.quorate.e2e.fault;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.common.util.concurrent.FutureCallback;
+import com.google.common.util.concurrent.Futures;
+import com.google.common.util.concurrent.ListenableFuture;
+import com.google.protobuf.ByteString;
+
+import io.grpc.Status;
+import io.grpc.Status.Code;
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.proto.CompactionRequest;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.DefragmentRequest;
+import io.quorate.api.proto.DefragmentResponse;
+import io.quorate.api.proto.HashKVRequest;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.TxnResponse;
+import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.EtcdClient;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Writers at full speed, SIGKILL at random moments, a restart on the same data; again and again.
+ *
+ * <p>Each writer counts its own key up with one call under way, so after a restart the key's
+ * version says exactly what was applied: every acknowledged write, the one under way at most once,
+ * and nothing twice. As every write makes one revision, the sum of the versions is the revision.
+ *
+ * <p>History is compacted behind the writers, in batches so small that kills come between them:
+ * neither the revision nor the compact revision goes back, and what was compacted stays refused.
+ *
+ * <p>{@code -Dkills=100} is the long run; {@code -Dseed=N} repeats the moments, as far as moments
+ * can be repeated.
+ */
+final class KillIT {
+    private static final int KILLS = Integer.getInteger("kills", 5);
+    private static final int WRITERS = 24;
+    private static final int MAX_WRITES = 4000;
+    private static final int WRITES_PER_COMPACTION = 250;
+    private static final int MAX_EARLY_KILL_MILLIS = 1500;
+    private static final String KEY_PREFIX = "writer-";
+    private static final String CHECKPOINTS =
+            "etcd_debugging_snap_save_total_duration_seconds_count";
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    @Tag("T1")
+    @Tag("T2")
+    @Tag("T4")
+    @Tag("T8")
+    @Tag("T20")
+    @Tag("FL-04")
+    void killedServerKeepsEveryAcknowledgedWriteOnce() throws Exception {
+        writeAndKill(KILLS);
+    }
+
+    @ParameterizedTest(name = "log {0}, state {1}")
+    @CsvSource({"file,xodus", "xodus,file", "xodus,xodus"})
+    @Tag("T1")
+    @Tag("T2")
+    @Tag("T4")
+    @Tag("T8")
+    void killedServerKeepsWritesOnOtherStoragePlugins(String log, String state) throws Exception {
+        writeAndKill(Math.max(2, KILLS / 4), "--storage-log=" + log, "--storage-state=" + state);
+    }
+
+    private void writeAndKill(int kills, String... storage) throws Exception {
+        long seed = Long.getLong("seed", System.nanoTime());
+        System.out.println("kill test: -Dkills=" + kills + " -Dseed=" + seed);
+        Random random = new Random(seed);
+        // Every 500 entries (20 times the count): kills meet checkpoints and the removal of old
+        // log.
+        List<String> flags = new ArrayList<>(List.of(storage));
+        flags.add(Member.LONG_TIMEOUT_FLAG);
+        flags.add("--snapshot-count=25");
+        flags.add("--snapshot-catchup-entries=100");
+        flags.add("--compaction-batch-limit=20");
+        Member member = members.create("killed", Binaries.quorate(), flags.toArray(String[]::new));
+        List<Writer> writers = new ArrayList<>();
+        for (int i = 0; i < WRITERS; i++) writers.add(new Writer(i));
+        long revision = 1;
+        long compacted = 0;
+        for (int kill = 0; kill < kills; kill++) {
+            if (kill > 0 && random.nextInt(4) == 0) killEarly(member, random);
+            member.start();
+            try (EtcdClient client = new EtcdClient(member)) {
+                revision = verify(client, writers, revision);
+                verifyCompacted(client, compacted);
+                int writes = 1 + random.nextInt(MAX_WRITES);
+                long last = writeUntilKilled(client, member, writers, writes, revision, kill == 0);
+                compacted = Math.max(compacted, last);
+            }
+            for (Writer writer : writers) {
+                revision = Math.max(revision, writer.acknowledgedRevision);
+            }
+        }
+        member.start();
+        try (EtcdClient client = new EtcdClient(member)) {
+            verify(client, writers, revision);
+            verifyCompacted(client, compacted);
+        }
+        assertEquals(0, stopCode(member), member::diagnostics);
+        System.out.println("kill test: " + (revision - 1) + " writes, " + kills + " kills");
+    }
+
+    /** A server that is asked to stop ends with 0, or as a process does that SIGTERM ends. */
+    private static int stopCode(Member member) {
+        int exit = member.stop();
+        return exit == 128 + 15 ? 0 : exit;
+    }
+
+    /** Kills a server that may still be at its recovery. */
+    private static void killEarly(Member member, Random random) {
+        member.launch();
+        member.exitsWithin(random.nextInt(MAX_EARLY_KILL_MILLIS), TimeUnit.MILLISECONDS);
+        member.kill();
+    }
+
+    /**
+     * Returns the revision that was compacted last, 0 for none. The state is defragmented all the
+     * time, so that the kill comes amid it.
+     */
+    private static long writeUntilKilled(
+            EtcdClient client,
+            Member member,
+            List<Writer> writers,
+            int writes,
+            long revision,
+            boolean awaitCheckpoint)
+            throws Exception {
+        Semaphore acknowledged = new Semaphore(0);
+        List<CompletableFuture<Void>> completions = new ArrayList<>();
+        for (Writer writer : writers) completions.add(writer.run(client, acknowledged));
+        completions.add(defragmentRepeatedly(client));
+        long compacted = 0;
+        for (int done = 0; done < writes; ) {
+            int batch = Math.min(writes - done, WRITES_PER_COMPACTION);
+            boolean progressed = acknowledged.tryAcquire(batch, 180, TimeUnit.SECONDS);
+            assertTrue(progressed, () -> "writes are not answered" + member.diagnostics());
+            done += batch;
+            if (batch < WRITES_PER_COMPACTION) continue;
+            // Each write made a revision; some that are not counted here may have made more.
+            compacted = revision + done;
+            compact(client, compacted);
+        }
+        if (awaitCheckpoint) {
+            Cluster.await(() -> member.metric(CHECKPOINTS) > 1, member::diagnostics);
+        }
+        assertTrue(member.isAlive(), () -> "the server ended by itself" + member.diagnostics());
+        member.kill();
+        CompletableFuture.allOf(completions.toArray(CompletableFuture<?>[]::new))
+                .get(60, TimeUnit.SECONDS);
+        return compacted;
+    }
+
+    /** Ends with the first call that fails, as it does when the server is killed. */
+    private static CompletableFuture<Void> defragmentRepeatedly(EtcdClient client) {
+        CompletableFuture<Void> completion = new CompletableFuture<>();
+        defragment(client, completion);
+        return completion;
+    }
+
+    private static void defragment(EtcdClient client, CompletableFuture<Void> completion) {
+        Futures.addCallback(
+                client.maintenance.defragment(DefragmentRequest.getDefaultInstance()),
+                new FutureCallback<>() {
+                    @Override
+                    public void onSuccess(DefragmentResponse response) {
+                        defragment(client, completion);
+                    }
+
+                    @Override
+                    public void onFailure(Throwable cause) {
+                        boolean killed = Status.fromThrowable(cause).getCode() == Code.UNAVAILABLE;
+                        if (killed) completion.complete(null);
+                        else completion.completeExceptionally(cause);
+                    }
+                },
+                Runnable::run);
+    }
+
+    /** The rows go in the background, after the answer. */
+    private static void compact(EtcdClient client, long revision) {
+        client.kvBlocking
+                .withDeadlineAfter(60, TimeUnit.SECONDS)
+                .compact(CompactionRequest.newBuilder().setRevision(revision).build());
+    }
+
+    private static void verifyCompacted(EtcdClient client, long compacted) throws Exception {
+        if (compacted == 0) return;
+        long actual =
+                client.maintenance
+                        .hashKV(HashKVRequest.getDefaultInstance())
+                        .get(60, TimeUnit.SECONDS)
+                        .getCompactRevision();
+        assertEquals(compacted, actual, "the compact revision");
+        assertEquals(compacted, rangeAt(client, compacted).getKvs(0).getModRevision());
+        StatusRuntimeException thrown =
+                assertThrows(StatusRuntimeException.class, () -> rangeAt(client, compacted - 1));
+        assertEquals(
+                "etcdserver: mvcc: required revision has been compacted",
+                thrown.getStatus().getDescription());
+    }
+
+    /** The key that was written last, as of a revision. */
+    private static RangeResponse rangeAt(EtcdClient client, long revision) {
+        return client.kvBlocking
+                .withDeadlineAfter(60, TimeUnit.SECONDS)
+                .range(
+                        RangeRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8(KEY_PREFIX))
+                                .setRangeEnd(ByteString.copyFromUtf8(KEY_PREFIX + "~"))
+                                .setRevision(revision)
+                                .setSortTarget(RangeRequest.SortTarget.MOD)
+                                .setSortOrder(RangeRequest.SortOrder.DESCEND)
+                                .setLimit(1)
+                                .build());
+    }
+
+    /** Compares the store with what the writers know and returns its revision. */
+    private static long verify(EtcdClient client, List<Writer> writers, long revisionBefore) {
+        RangeResponse all =
+                client.kvBlocking
+                        .withDeadlineAfter(60, TimeUnit.SECONDS)
+                        .withWaitForReady()
+                        .range(
+                                RangeRequest.newBuilder()
+                                        .setKey(ByteString.copyFromUtf8(KEY_PREFIX))
+                                        .setRangeEnd(ByteString.copyFromUtf8(KEY_PREFIX + "~"))
+                                        .build());
+        long revision = all.getHeader().getRevision();
+        assertTrue(
+                revision >= revisionBefore,
+                () -> "the revision went back from " + revisionBefore + " to " + revision);
+        Map<ByteString, KeyValue> byKey = new HashMap<>();
+        for (KeyValue kv : all.getKvsList()) byKey.put(kv.getKey(), kv);
+        long writes = 0;
+        for (Writer writer : writers) {
+            writes += writer.verify(byKey.getOrDefault(writer.key, KeyValue.getDefaultInstance()));
+        }
+        assertEquals(1 + writes, revision, "each write makes one revision");
+        return revision;
+    }
+
+    /**
+     * Counts one key up. Even writers put blindly, so that a write applied twice counts twice; odd
+     * ones compare the version first, so that a lost write fails the next comparison.
+     */
+    private static final class Writer {
+        private final ByteString key;
+        private final boolean conditional;
+        private long acknowledged;
+        private long acknowledgedRevision;
+        private boolean inFlight;
+
+        Writer(int number) {
+            key = ByteString.copyFromUtf8("%s%02d".formatted(KEY_PREFIX, number));
+            conditional = number % 2 == 1;
+        }
+
+        /** Writes until a call fails, as all do when the server is killed. */
+        CompletableFuture<Void> run(EtcdClient client, Semaphore acknowledgements) {
+            CompletableFuture<Void> completion = new CompletableFuture<>();
+            write(client, acknowledgements, completion);
+            return completion;
+        }
+
+        private void write(EtcdClient client, Semaphore count, CompletableFuture<Void> completion) {
+            inFlight = true;
+            Futures.addCallback(
+                    send(client),
+                    new FutureCallback<>() {
+                        @Override
+                        public void onSuccess(Long revision) {
+                            inFlight = false;
+                            if (revision <= acknowledgedRevision) {
+                                completion.completeExceptionally(
+                                        new AssertionError(
+                                                "revision "
+                                                        + revision
+                                                        + " after "
+                                                        + acknowledgedRevision));
+                                return;
+                            }
+                            acknowledged++;
+                            acknowledgedRevision = revision;
+                            count.release();
+                            write(client, count, completion);
+                        }
+
+                        @Override
+                        public void onFailure(Throwable cause) {
+                            if (cause instanceof AssertionError) {
+                                completion.completeExceptionally(cause);
+                            } else completion.complete(null);
+                        }
+                    },
+                    Runnable::run);
+        }
+
+        private ListenableFuture<Long> send(EtcdClient client) {
+            PutRequest put =
+                    PutRequest.newBuilder()
+                            .setKey(key)
+                            .setValue(ByteString.copyFromUtf8(Long.toString(acknowledged + 1)))
+                            .build();
+            if (!conditional) {
+                return Futures.transform(
+                        client.kv.put(put),
+                        response -> response.getHeader().getRevision(),
+                        Runnable::run);
+            }
+            TxnRequest txn =
+                    TxnRequest.newBuilder()
+                            .addCompare(
+                                    Compare.newBuilder()
+                                            .setKey(key)
+                                            .setTarget(Compare.CompareTarget.VERSION)
+                                            .setVersion(acknowledged))
+                            .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+                            .build();
+            return Futures.transform(client.kv.txn(txn), this::revisionOf, Runnable::run);
+        }
+
+        private long revisionOf(TxnResponse response) {
+            if (!response.getSucceeded()) {
+                throw new AssertionError(
+                        key.toStringUtf8() + " has not version " + acknowledged + ", acknowledged");
+            }
+            return response.getHeader().getRevision();
+        }
+
+        /** Returns how many writes are in the store; the unanswered one may be among them. */
+        long verify(KeyValue kv) {
+            long version = kv.getVersion();
+            long maxVersion = acknowledged + (inFlight ? 1 : 0);
+            assertTrue(
+                    version >= acknowledged && version <= maxVersion,
+                    () ->
+                            "%s has version %d; %d writes are acknowledged, %d under way"
+                                    .formatted(
+                                            key.toStringUtf8(),
+                                            version,
+                                            acknowledged,
+                                            inFlight ? 1 : 0));
+            if (version > 0) {
+                assertEquals(Long.toString(version), kv.getValue().toStringUtf8());
+                assertTrue(kv.getModRevision() >= acknowledgedRevision);
+                if (version == acknowledged) {
+                    assertEquals(acknowledgedRevision, kv.getModRevision());
+                }
+            }
+            acknowledged = version;
+            acknowledgedRevision = kv.getModRevision();
+            inFlight = false;
+            return version;
+        }
+    }
+}

@@ -1,0 +1,516 @@
+package io.quorate.e2e.fault;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.proto.HashKVResponse;
+import io.quorate.e2e.framework.FaultInjectingCluster;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.history.ListClient;
+import io.quorate.e2e.framework.history.RegisterClient;
+import io.quorate.e2e.framework.history.WatchClient;
+import io.quorate.engine.checker.LinearizabilityChecker;
+import io.quorate.engine.checker.ListAppendModel;
+import io.quorate.engine.checker.Operation;
+import io.quorate.engine.checker.RegisterModel;
+import io.quorate.engine.checker.RegisterModel.Input;
+import io.quorate.engine.checker.RegisterModel.Output;
+import io.quorate.engine.checker.WatchValidator.Change;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Clients at work on three members that are killed, stopped, cut off and replaced: what the clients
+ * saw is what one strictly serializable store would have told them, and all members end up equal.
+ *
+ * <p>{@code -Dhistory.seconds=600} is a long run, {@code -Dseed=N} repeats the faults as far as
+ * moments can be repeated, {@code -Dhistory.faults=KILL,PAUSE} draws from these only. {@code
+ * -Dhistory.storage=file,xodus,memory} names the storage plugins of the three, {@code
+ * -Dhistory.transport=http2} their transport; without, they take turns by the seed.
+ */
+final class LinearizabilityIT {
+    private static final int SECONDS = Integer.getInteger("history.seconds", 20);
+    private static final long SEED = Long.getLong("seed", System.nanoTime());
+    private static final List<Fault> FAULTS = faults();
+    private static final int REGISTER_CLIENTS = 6;
+    private static final int LIST_CLIENTS = 3;
+    private static final long RECOVERY_SECONDS = 90;
+
+    /** One of memory at most: two that are killed at once would be a majority that forgets. */
+    private static final List<String> STORAGES =
+            List.of(
+                    "file,xodus,memory",
+                    "file,file,file",
+                    "xodus,file,xodus",
+                    "memory,file,file",
+                    "xodus,xodus,xodus");
+
+    private static final String STORAGE =
+            System.getProperty("history.storage", pick(STORAGES, SEED));
+    private static final String TRANSPORT =
+            System.getProperty("history.transport", pick(List.of("tcp", "http2"), SEED / 5));
+    private static final String LAST_KEY = "z/end";
+
+    private enum Fault {
+        KILL,
+        KILL_LEADER,
+        KILL_TWO,
+        PAUSE_LEADER,
+        PAUSE,
+        ISOLATE_LEADER,
+        ISOLATE,
+        REPLACE
+    }
+
+    private static String pick(List<String> choices, long number) {
+        return choices.get((int) Math.floorMod(number, (long) choices.size()));
+    }
+
+    private static List<Fault> faults() {
+        String names = System.getProperty("history.faults", "");
+        if (names.isEmpty()) {
+            return List.of(Fault.values());
+        }
+        return List.of(names.split(",")).stream().map(Fault::valueOf).toList();
+    }
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private final Random random = new Random(SEED);
+    private final CountDownLatch stopSignal = new CountDownLatch(1);
+    private final List<RegisterClient> registers = new ArrayList<>();
+    private final List<ListClient> lists = new ArrayList<>();
+    private final List<WatchClient> watches = new ArrayList<>();
+    private final List<Client> clients = new ArrayList<>();
+    private final List<Thread> workers = new ArrayList<>();
+    private final List<Thread> watchers = new ArrayList<>();
+    private final Map<Fault, Integer> faultCounts = new TreeMap<>();
+
+    @Test
+    @Tag("T6")
+    @Tag("T12")
+    @Tag("T15")
+    @Tag("T19")
+    @Tag("T20")
+    @Tag("T23")
+    @Tag("T24")
+    @Tag("T25")
+    @Tag("T31")
+    void historyIsStrictlySerializableUnderFaults() throws Exception {
+        System.out.printf(
+                "history test: -Dseed=%d -Dhistory.seconds=%d -Dhistory.storage=%s"
+                        + " -Dhistory.transport=%s%n",
+                SEED, SECONDS, STORAGE, TRANSPORT);
+        List<String> storage = List.of(STORAGE.split(","));
+        try (FaultInjectingCluster cluster =
+                new FaultInjectingCluster(members, TRANSPORT, storage)) {
+            startClients(cluster);
+            injectFaults(cluster);
+            recoverAndStop(cluster);
+            checkRegisters();
+            checkLists();
+            checkWatches();
+            assertSameHashes(cluster);
+        } finally {
+            stopSignal.countDown();
+            clients.forEach(Client::close);
+        }
+    }
+
+    private void startClients(FaultInjectingCluster cluster) {
+        int number = 0;
+        for (int i = 0; i < REGISTER_CLIENTS; i++) {
+            // Half of them stay with one member, to see what that one tells when it is cut off.
+            RegisterClient client =
+                    new RegisterClient(++number, connect(cluster, i), new Random(SEED + number));
+            registers.add(client);
+            workers.add(Thread.ofVirtual().start(() -> work(client::runOperation)));
+        }
+        for (int i = 0; i < LIST_CLIENTS; i++) {
+            ListClient client =
+                    new ListClient(++number, connect(cluster, i), new Random(SEED + number));
+            lists.add(client);
+            workers.add(Thread.ofVirtual().start(() -> work(client::runOperation)));
+        }
+        for (FaultInjectingCluster.Node node : cluster.nodes()) {
+            Client client = node.client();
+            clients.add(client);
+            WatchClient watch = new WatchClient(client, LAST_KEY);
+            watches.add(watch);
+            watchers.add(Thread.ofVirtual().start(watch));
+        }
+    }
+
+    private Client connect(FaultInjectingCluster cluster, int i) {
+        Client client =
+                i % 2 == 0
+                        ? cluster.client()
+                        : cluster.nodes().get(i / 2 % cluster.nodes().size()).client();
+        clients.add(client);
+        return client;
+    }
+
+    private void work(Runnable action) {
+        Random delays = new Random();
+        while (!await(delays.nextInt(12))) {
+            action.run();
+        }
+    }
+
+    /** Lets so many milliseconds pass; true when the test is over before. */
+    private boolean await(long millis) {
+        try {
+            return stopSignal.await(millis, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    // ---- trouble
+
+    private void injectFaults(FaultInjectingCluster cluster) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
+        int next = random.nextInt(FAULTS.size());
+        while (System.nanoTime() - deadline < 0) {
+            await(300 + random.nextInt(1500));
+            replaceMissingMembers(cluster);
+            Fault fault = FAULTS.get(next++ % FAULTS.size());
+            faultCounts.merge(fault, 1, Integer::sum);
+            inject(cluster, fault);
+        }
+    }
+
+    private void inject(FaultInjectingCluster cluster, Fault fault) {
+        List<FaultInjectingCluster.Node> nodes = cluster.nodes();
+        FaultInjectingCluster.Node randomNode = nodes.get(random.nextInt(nodes.size()));
+        FaultInjectingCluster.Node leader = cluster.leader().orElse(randomNode);
+        switch (fault) {
+            case KILL -> kill(cluster, List.of(randomNode));
+            case KILL_LEADER -> kill(cluster, List.of(leader));
+            case KILL_TWO -> kill(cluster, pickTwoRestartable(nodes, randomNode));
+            case PAUSE -> pause(randomNode);
+            case PAUSE_LEADER -> pause(leader);
+            case ISOLATE -> isolate(cluster, randomNode);
+            case ISOLATE_LEADER -> isolate(cluster, leader);
+            case REPLACE -> replace(cluster, randomNode);
+        }
+    }
+
+    /**
+     * A removal may succeed and the addition after it be refused, or get no answer though it was
+     * made. Were it left at that, the other two would be all there is, for the rest of a long run.
+     */
+    private void replaceMissingMembers(FaultInjectingCluster cluster) {
+        for (FaultInjectingCluster.Node node : cluster.nodes()) {
+            boolean lost = !node.isAlive() && node.needsReplacement();
+            if (lost || !isMember(cluster, node).orElse(true)) {
+                cluster.replace(node);
+            }
+        }
+    }
+
+    /** Two that come back: with one that forgets and one cut off no majority would be left. */
+    private static List<FaultInjectingCluster.Node> pickTwoRestartable(
+            List<FaultInjectingCluster.Node> nodes, FaultInjectingCluster.Node randomNode) {
+        FaultInjectingCluster.Node spared =
+                nodes.stream()
+                        .filter(FaultInjectingCluster.Node::needsReplacement)
+                        .findFirst()
+                        .orElse(randomNode);
+        return nodes.stream().filter(node -> node != spared).toList();
+    }
+
+    /**
+     * What one that forgets has acknowledged is lost with it. So the others must be there, or a
+     * majority would forget, of three or of the two that are left when the third was removed.
+     */
+    private boolean isSafeToKill(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
+        return !victim.needsReplacement() || cluster.nodes().stream().allMatch(this::acceptsWrites);
+    }
+
+    private void kill(FaultInjectingCluster cluster, List<FaultInjectingCluster.Node> candidates) {
+        List<FaultInjectingCluster.Node> victims =
+                candidates.stream().filter(victim -> isSafeToKill(cluster, victim)).toList();
+        victims.forEach(FaultInjectingCluster.Node::kill);
+        await(random.nextInt(1500));
+        victims.forEach(victim -> restartOrReplace(cluster, victim));
+        // Long enough for most to be back before the next blow, short enough for some not to be.
+        await(2500);
+    }
+
+    /** On its data; what has none left is another member, as an operator would make it. */
+    private void restartOrReplace(FaultInjectingCluster cluster, FaultInjectingCluster.Node node) {
+        if (!node.needsReplacement()) node.start();
+        else cluster.replace(node);
+    }
+
+    private void pause(FaultInjectingCluster.Node victim) {
+        victim.pause();
+        await(500 + random.nextInt(3500));
+        victim.resume();
+    }
+
+    private void isolate(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
+        cluster.isolate(victim);
+        await(500 + random.nextInt(4000));
+        cluster.heal();
+    }
+
+    private void replace(FaultInjectingCluster cluster, FaultInjectingCluster.Node victim) {
+        // Refused while one of the others is down, as it must be.
+        if (isSafeToKill(cluster, victim) && cluster.replace(victim)) {
+            await(3000);
+        }
+    }
+
+    // ---- the end
+
+    private void recoverAndStop(FaultInjectingCluster cluster) throws InterruptedException {
+        cluster.heal();
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS);
+        while (!restoreMembers(cluster)) {
+            if (System.nanoTime() - deadline > 0) {
+                throw new AssertionError("the cluster does not recover; seed " + SEED);
+            }
+            await(500);
+        }
+        stopSignal.countDown();
+        for (Thread worker : workers) {
+            worker.join();
+        }
+        for (RegisterClient client : registers) {
+            for (int i = 0; i < RegisterClient.KEYS; i++) {
+                String key = RegisterClient.key(i);
+                retry(() -> client.read(key));
+            }
+        }
+        try (Client client = cluster.client()) {
+            retry(() -> client.kv().put(LAST_KEY, ""));
+        }
+        for (Thread watcher : watchers) {
+            watcher.join(TimeUnit.SECONDS.toMillis(RECOVERY_SECONDS));
+            assertFalse(watcher.isAlive(), "a watch did not come to the end; seed " + SEED);
+        }
+    }
+
+    /** Tries again what a member that has just come back may not do at once. */
+    private <T> T retry(Supplier<T> attempt) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS);
+        while (true) {
+            try {
+                return attempt.get();
+            } catch (StatusRuntimeException e) {
+                if (System.nanoTime() - deadline > 0) {
+                    throw new AssertionError("the cluster does not recover; seed " + SEED, e);
+                }
+            }
+        }
+    }
+
+    /** Starts what is down, replaces what has no member any more; true when all serve. */
+    private boolean restoreMembers(FaultInjectingCluster cluster) {
+        boolean allRunning = true;
+        for (FaultInjectingCluster.Node node : cluster.nodes()) {
+            if (!node.isAlive()) {
+                allRunning = false;
+                if (node.needsReplacement() || !isMember(cluster, node).orElse(true)) {
+                    cluster.replace(node);
+                } else {
+                    node.start();
+                    await(1500);
+                }
+            }
+        }
+        return allRunning && cluster.nodes().stream().allMatch(this::acceptsWrites);
+    }
+
+    private static Optional<Boolean> isMember(
+            FaultInjectingCluster cluster, FaultInjectingCluster.Node node) {
+        try (Client client = cluster.client()) {
+            return Optional.of(
+                    client.cluster().list(true).getMembersList().stream()
+                            .anyMatch(m -> m.getPeerURLsList().contains(node.peerUrl())));
+        } catch (StatusRuntimeException e) {
+            return Optional.empty();
+        }
+    }
+
+    private boolean acceptsWrites(FaultInjectingCluster.Node node) {
+        try (Client client = node.client()) {
+            client.kv().put("z/alive", node.name);
+            return true;
+        } catch (StatusRuntimeException e) {
+            return false;
+        }
+    }
+
+    // ---- the judgement
+
+    private void checkRegisters() {
+        Map<String, List<Operation<Input, Output>>> histories = new TreeMap<>();
+        for (RegisterClient client : registers) {
+            client.histories()
+                    .forEach((key, history) ->
+                            histories.computeIfAbsent(key, k -> new ArrayList<>()).addAll(history));
+        }
+        long completed = 0;
+        long total = 0;
+        for (Map.Entry<String, List<Operation<Input, Output>>> entry : histories.entrySet()) {
+            List<Operation<Input, Output>> history = RegisterModel.prune(entry.getValue());
+            completed += history.stream().filter(Operation::hasKnownOutcome).count();
+            total += entry.getValue().size();
+            var failure = LinearizabilityChecker.check(new RegisterModel(), history);
+            assertTrue(
+                    failure.isEmpty(),
+                    () -> "seed " + SEED + ", " + entry.getKey() + ": " + failure.get());
+            assertInjectedStaleReadIsDetected(history);
+        }
+        System.out.printf(
+                "history test: %d operations on registers, %d answered; %s%n",
+                total, completed, faultCounts);
+        assertTrue(completed > 100, "too few answers to mean anything");
+    }
+
+    /** The judge is not to be trusted unless it finds, in this very history, what is wrong. */
+    private static void assertInjectedStaleReadIsDetected(List<Operation<Input, Output>> history) {
+        Set<String> values = new HashSet<>();
+        for (Operation<Input, Output> operation : history) {
+            if (operation.hasKnownOutcome() && operation.output().value() != null) {
+                values.add(operation.output().value());
+            }
+        }
+        Operation<Input, Output> last = null;
+        for (Operation<Input, Output> operation : history) {
+            boolean read =
+                    operation.input() instanceof RegisterModel.Read && operation.hasKnownOutcome();
+            if (read && (last == null || operation.returnTime() > last.returnTime())) {
+                last = operation;
+            }
+        }
+        Operation<Input, Output> target = Objects.requireNonNull(last);
+        values.remove(target.output().value());
+        if (values.isEmpty()) {
+            return;
+        }
+        // The last reads of all clients saw the same, so another value is one from before.
+        List<Operation<Input, Output>> tampered = new ArrayList<>(history);
+        tampered.remove(target);
+        tampered.add(
+                new Operation<>(
+                        target.client(),
+                        target.input(),
+                        Output.observed(values.iterator().next()),
+                        target.callTime(),
+                        target.returnTime()));
+        assertTrue(
+                LinearizabilityChecker.check(new RegisterModel(), tampered).isPresent(),
+                "a stale read was not found");
+    }
+
+    private void checkLists() {
+        List<Operation<ListAppendModel.Txn, ListAppendModel.Output>> history = new ArrayList<>();
+        lists.forEach(client -> history.addAll(client.history()));
+        var failure =
+                LinearizabilityChecker.check(
+                        ListAppendModel.forHistory(history), ListAppendModel.prune(history));
+        assertTrue(failure.isEmpty(), () -> "seed " + SEED + ": " + failure.get());
+        assertInjectedLostUpdateIsDetected(history);
+        System.out.printf("history test: %d transactions on lists%n", history.size());
+    }
+
+    /** Forgets one append in the reads of all later transactions. */
+    private static void assertInjectedLostUpdateIsDetected(
+            List<Operation<ListAppendModel.Txn, ListAppendModel.Output>> history) {
+        String victim = null;
+        for (Operation<ListAppendModel.Txn, ListAppendModel.Output> operation : history) {
+            if (operation.hasKnownOutcome() && !operation.output().reads().getFirst().isEmpty()) {
+                victim = operation.output().reads().getFirst().getFirst();
+            }
+        }
+        String lost = Objects.requireNonNull(victim, "no list was read with anything in it");
+        List<Operation<ListAppendModel.Txn, ListAppendModel.Output>> tampered = new ArrayList<>();
+        boolean acknowledged = false;
+        for (Operation<ListAppendModel.Txn, ListAppendModel.Output> operation : history) {
+            acknowledged |=
+                    operation.hasKnownOutcome()
+                            && operation.input().steps().stream()
+                                    .anyMatch(s ->
+                                            s
+                                                            instanceof
+                                                            ListAppendModel.Append(
+                                                                    String k,
+                                                                    String element)
+                                                    && element.equals(lost));
+            tampered.add(operation.hasKnownOutcome() ? without(lost, operation) : operation);
+        }
+        // An append of unknown outcome may be lost.
+        if (acknowledged) {
+            assertTrue(
+                    LinearizabilityChecker.check(
+                                    ListAppendModel.forHistory(tampered),
+                                    ListAppendModel.prune(tampered))
+                            .isPresent(),
+                    "a lost update was not found");
+        }
+    }
+
+    private static Operation<ListAppendModel.Txn, ListAppendModel.Output> without(
+            String lost, Operation<ListAppendModel.Txn, ListAppendModel.Output> operation) {
+        List<List<String>> reads =
+                operation.output().reads().stream()
+                        .map(list -> list.stream().filter(e -> !e.equals(lost)).toList())
+                        .toList();
+        return new Operation<>(
+                operation.client(),
+                operation.input(),
+                new ListAppendModel.Output(reads),
+                operation.callTime(),
+                operation.returnTime());
+    }
+
+    private void checkWatches() {
+        Map<Long, List<Change>> changes = watches.getFirst().changes();
+        assertEquals(
+                changes.size(),
+                changes.keySet().stream().mapToLong(r -> r).max().orElseThrow() - 1,
+                "each revision from 2 on has its events");
+        for (WatchClient watch : watches) {
+            assertEquals(List.of(), watch.violations(changes), () -> "seed " + SEED);
+        }
+    }
+
+    private void assertSameHashes(FaultInjectingCluster cluster) {
+        long revision;
+        try (Client client = cluster.client()) {
+            revision = retry(() -> client.kv().put("z/hash", "")).getHeader().getRevision();
+        }
+        Set<Integer> hashes = new HashSet<>();
+        for (FaultInjectingCluster.Node node : cluster.nodes()) {
+            try (Client client = node.client()) {
+                retry(() -> client.kv().get("z/hash"));
+                HashKVResponse hash = retry(() -> client.maintenance().hashKv(revision));
+                assertEquals(revision, hash.getHashRevision());
+                hashes.add(hash.getHash());
+            }
+        }
+        assertEquals(1, hashes.size(), "members differ");
+    }
+}

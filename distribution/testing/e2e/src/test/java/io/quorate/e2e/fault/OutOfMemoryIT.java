@@ -1,0 +1,85 @@
+package io.quorate.e2e.fault;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** A member that finds no memory ends at once; with more of it, it has all that it promised. */
+@Timeout(300)
+final class OutOfMemoryIT {
+    private static final String OPTIONS = "QUORATE_JAVA_OPTS";
+
+    /** What the JVM ends with by -XX:+ExitOnOutOfMemoryError. */
+    private static final int EXIT_OUT_OF_MEMORY = 3;
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    @Tag("T31")
+    void heapExhaustionDuringApplyExitsWithoutDataLoss() {
+        Member member =
+                members.create("small", Binaries.quorate(), "--storage-state=memory")
+                        .withEnv(OPTIONS, "-Xms32m -Xmx64m");
+        member.start();
+        List<String> acknowledged = new ArrayList<>();
+        String value = "x".repeat(1_000_000);
+        // A member that is short of heap may be too slow for one put and take the next.
+        for (int i = 0; member.isAlive() && i < 200; i++) {
+            if (put(member, "key" + i, value).exitCode() == 0) acknowledged.add("key" + i);
+        }
+        assertEquals(EXIT_OUT_OF_MEMORY, member.awaitExit(), member::diagnostics);
+        assertTrue(member.log().contains("java.lang.OutOfMemoryError: Java heap space"));
+        assertTrue(acknowledged.size() > 3, acknowledged::toString);
+        member.withEnv(OPTIONS, "-Xmx1g").start();
+        // Applied anew from its log.
+        for (String key : acknowledged) assertEquals(value, get(member, key));
+    }
+
+    @Test
+    @Tag("T31")
+    void directMemoryExhaustionInLogExitsWithoutDataLoss() {
+        Member member =
+                members.create("small", Binaries.quorate())
+                        .withEnv(OPTIONS, "-XX:MaxDirectMemorySize=1100k");
+        member.start();
+        assertEquals(0, put(member, "small", "value").exitCode());
+        assertNotEquals(0, put(member, "large", "x".repeat(1_400_000)).exitCode());
+        assertEquals(1, member.awaitExit(), member::diagnostics);
+        assertTrue(member.log().contains("bytes of direct buffer memory"), member::diagnostics);
+        member.withEnv(OPTIONS, "-Xmx1g").start();
+        assertEquals("value", get(member, "small"));
+        assertEquals(0, put(member, "large", "x".repeat(1_400_000)).exitCode());
+    }
+
+    private static Exec.Result put(Member member, String key, String value) {
+        return etcdctl(member, value, "put", key, "--command-timeout=20s");
+    }
+
+    private static String get(Member member, String key) {
+        return etcdctl(member, "", "get", key, "--print-value-only", "--command-timeout=20s")
+                .stdout()
+                .strip();
+    }
+
+    private static Exec.Result etcdctl(Member member, String stdin, String... args) {
+        List<String> command = new ArrayList<>();
+        command.add(Binaries.etcdctl37().toString());
+        command.add("--endpoints=" + member.endpoint());
+        command.addAll(List.of(args));
+        return Exec.run(command, Map.of(), stdin);
+    }
+}

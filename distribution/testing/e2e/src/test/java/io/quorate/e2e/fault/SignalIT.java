@@ -1,0 +1,180 @@
+package io.quorate.e2e.fault;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.common.util.concurrent.FutureCallback;
+import com.google.common.util.concurrent.Futures;
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.PutResponse;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.EtcdClient;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/** A signal in the middle of writes: the member ends in order and has kept what it acknowledged. */
+final class SignalIT {
+    private static final int WRITERS = 16;
+    private static final int WRITES_BEFORE_THE_SIGNAL = 500;
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    @ParameterizedTest
+    @CsvSource({"TERM, 143", "INT, 130"})
+    @Tag("EX-14")
+    @Tag("PK-13")
+    void signalUnderLoadShutsDownGracefullyWithoutDataLoss(String signal, int expectedExitCode)
+            throws Exception {
+        if (signal.equals("INT")) assumeInterruptsReachChildren();
+        Member member = members.start("signalled", Binaries.quorate(), Member.LONG_TIMEOUT_FLAG);
+        long[] acknowledged = new long[WRITERS];
+        try (EtcdClient client = new EtcdClient(member)) {
+            for (int i = 0; i < WRITERS; i++) verify(client, i, 0);
+            Semaphore count = new Semaphore(0);
+            List<CompletableFuture<Void>> completions = new ArrayList<>();
+            for (int i = 0; i < WRITERS; i++) {
+                CompletableFuture<Void> completion = new CompletableFuture<>();
+                completions.add(completion);
+                write(client, i, acknowledged, count, completion);
+            }
+            assertTrue(
+                    count.tryAcquire(WRITES_BEFORE_THE_SIGNAL, 120, TimeUnit.SECONDS),
+                    member::diagnostics);
+            Exec.Result sent =
+                    Exec.run(
+                            List.of("kill", "-s", signal, Long.toString(member.pid())),
+                            Map.of(),
+                            "");
+            assertEquals(0, sent.exitCode(), sent::stderr);
+            assertEquals(expectedExitCode, member.awaitExit(), member::diagnostics);
+            // Each writer ends with the first call that fails.
+            CompletableFuture.allOf(completions.toArray(CompletableFuture<?>[]::new))
+                    .get(60, TimeUnit.SECONDS);
+        }
+        assertGracefulShutdown(member);
+        member.start();
+        try (EtcdClient client = new EtcdClient(member)) {
+            for (int i = 0; i < WRITERS; i++) verify(client, i, acknowledged[i]);
+        }
+    }
+
+    /** A service manager calls 143 a failure, and death by its own SIGTERM a stop; as etcd. */
+    @Test
+    @Tag("EX-14")
+    void processTerminatesBySignalAfterGracefulShutdown(@TempDir Path directory) throws Exception {
+        Path parent = directory.resolve("parent");
+        String reportSignal =
+                "system {$ARGV[0]} @ARGV; print \"ended by signal \", $? & 127, \"\\n\"";
+        Files.writeString(
+                parent,
+                "#!/bin/sh\nexec perl -e '%s' %s \"$@\"\n"
+                        .formatted(reportSignal, Binaries.quorate()));
+        Files.setPosixFilePermissions(parent, PosixFilePermissions.fromString("rwx------"));
+        Member member = members.start("asked", parent, Member.LONG_TIMEOUT_FLAG);
+        ProcessHandle.of(member.pid()).orElseThrow().children().forEach(ProcessHandle::destroy);
+        assertEquals(0, member.awaitExit(), member::diagnostics);
+        assertGracefulShutdown(member);
+        assertTrue(member.log().contains("ended by signal 15\n"), member::diagnostics);
+    }
+
+    private static void assertGracefulShutdown(Member member) {
+        int offset = 0;
+        for (String message :
+                List.of(
+                        "received signal; shutting down",
+                        "closing etcd server",
+                        "stopped serving peer traffic",
+                        "closed etcd server")) {
+            offset = member.log().indexOf("\"msg\":\"" + message + "\"", offset);
+            assertTrue(offset >= 0, () -> "not in its place: " + message + member.diagnostics());
+        }
+    }
+
+    private static void write(
+            EtcdClient client,
+            int writer,
+            long[] acknowledged,
+            Semaphore count,
+            CompletableFuture<Void> completion) {
+        long next = acknowledged[writer] + 1;
+        PutRequest put =
+                PutRequest.newBuilder()
+                        .setKey(key(writer))
+                        .setValue(ByteString.copyFromUtf8(Long.toString(next)))
+                        .build();
+        Futures.addCallback(
+                client.kv.put(put),
+                new FutureCallback<PutResponse>() {
+                    @Override
+                    public void onSuccess(PutResponse response) {
+                        acknowledged[writer] = next;
+                        count.release();
+                        write(client, writer, acknowledged, count, completion);
+                    }
+
+                    @Override
+                    public void onFailure(Throwable cause) {
+                        completion.complete(null);
+                    }
+                },
+                Runnable::run);
+    }
+
+    /** The write under way when the signal came may be there, and nothing else. */
+    private static void verify(EtcdClient client, int writer, long acknowledged) {
+        RangeResponse response =
+                client.kvBlocking
+                        .withDeadlineAfter(60, TimeUnit.SECONDS)
+                        .withWaitForReady()
+                        .range(RangeRequest.newBuilder().setKey(key(writer)).build());
+        long version = response.getCount() == 0 ? 0 : response.getKvs(0).getVersion();
+        assertTrue(
+                version == acknowledged || version == acknowledged + 1,
+                () ->
+                        "writer %d: %d acknowledged, %d found"
+                                .formatted(writer, acknowledged, version));
+        if (version > 0) {
+            assertEquals(Long.toString(version), response.getKvs(0).getValue().toStringUtf8());
+        }
+    }
+
+    private static ByteString key(int writer) {
+        return ByteString.copyFromUtf8("writer-" + writer);
+    }
+
+    /** A shell starts background jobs with SIGINT ignored, and children inherit that for good. */
+    private static void assumeInterruptsReachChildren() throws IOException {
+        String ignored =
+                Files.readAllLines(Path.of("/proc/self/status")).stream()
+                        .filter(line -> line.startsWith("SigIgn:"))
+                        .map(line -> line.substring("SigIgn:".length()).strip())
+                        .findFirst()
+                        .orElse("0");
+        boolean sigintIgnored = (Long.parseUnsignedLong(ignored, 16) & 1 << 1) != 0;
+        Assumptions.assumeFalse(sigintIgnored, "this run was started with SIGINT ignored");
+    }
+}

@@ -1,0 +1,233 @@
+package io.quorate.e2e.framework;
+
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.io.pem.PemObject;
+import org.bouncycastle.util.io.pem.PemWriter;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.math.BigInteger;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
+import java.security.spec.ECGenParameterSpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
+
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+
+/** A certificate authority for tests. It writes certificates and P-256 keys as PEM files. */
+public final class Certificates {
+    private static final String PASSWORD = "password";
+    private static final X500Name ISSUER = new X500Name("CN=ca");
+    private static final Duration VALIDITY = Duration.ofDays(2);
+    private static final int ENCIPHERMENT = KeyUsage.keyEncipherment | KeyUsage.dataEncipherment;
+    private static final Map<String, KeyPurposeId> PURPOSES =
+            Map.of(
+                    "serverAuth",
+                    KeyPurposeId.id_kp_serverAuth,
+                    "clientAuth",
+                    KeyPurposeId.id_kp_clientAuth);
+    private static final GeneralName[] LOOPBACK = {
+        new GeneralName(GeneralName.iPAddress, "127.0.0.1"), dnsName("localhost")
+    };
+
+    private final Path directory;
+    private final Path store;
+    private final KeyPair issuerKeys = generateKeys();
+
+    public Certificates(Path directory) throws Exception {
+        this.directory = directory;
+        this.store = directory.resolve("trust.p12");
+        var builder = builder(ISSUER, issuerKeys, Instant.now());
+        builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
+        writePem(caFile(), "CERTIFICATE", signed(builder));
+        try (OutputStream out = Files.newOutputStream(store)) {
+            trustStore().store(out, PASSWORD.toCharArray());
+        }
+    }
+
+    /** The certificate that is trusted by all that trust this authority. */
+    public String ca() {
+        return caFile().toString();
+    }
+
+    /** Options by which a JVM trusts this authority. */
+    public String jvmOptions() {
+        return "-Djavax.net.ssl.trustStore=%s -Djavax.net.ssl.trustStorePassword=%s"
+                .formatted(store, PASSWORD);
+    }
+
+    private Path caFile() {
+        return directory.resolve("ca.pem");
+    }
+
+    /**
+     * Makes {@link #certificate} and {@link #key} of this name, good for 127.0.0.1, with the usages
+     * that the manual of Kubernetes gives them.
+     */
+    public void issue(String name) throws Exception {
+        issue(name, "CN=" + name);
+    }
+
+    /** As above, with another subject, which may name nobody: {@code O=clients}. */
+    public void issue(String name, String subject) throws Exception {
+        issue(name, subject, "serverAuth,clientAuth");
+    }
+
+    /** As the first, for clients of the JDK, which insist on one more usage. */
+    public void issueForJdk(String name) throws Exception {
+        issue(name, "CN=" + name, "serverAuth,clientAuth", KeyUsage.digitalSignature, LOOPBACK);
+    }
+
+    /** As above, with other purposes. */
+    public void issue(String name, String subject, String extendedKeyUsages) throws Exception {
+        issue(name, subject, extendedKeyUsages, ENCIPHERMENT, LOOPBACK);
+    }
+
+    /** As the first, but good for this domain and for no other host. */
+    public void issueForDomain(String domain, String name) throws Exception {
+        issue(
+                name,
+                "CN=" + name,
+                "serverAuth,clientAuth",
+                KeyUsage.digitalSignature,
+                dnsName(domain));
+    }
+
+    /** Issues a certificate for these DNS names, which need not be valid host names. */
+    public void issueForNames(String name, String... hosts) throws Exception {
+        GeneralName[] names =
+                Stream.of(hosts).map(Certificates::dnsName).toArray(GeneralName[]::new);
+        sign(name, "CN=" + name, Instant.now(), names);
+    }
+
+    /** Issues a certificate for localhost that expired yesterday. */
+    public void issueExpired(String name) throws Exception {
+        sign(name, "CN=" + name, Instant.now().minus(Duration.ofDays(3)), LOOPBACK);
+    }
+
+    private void issue(
+            String name,
+            String subject,
+            String extendedKeyUsages,
+            int keyUsages,
+            GeneralName... hosts)
+            throws Exception {
+        KeyPurposeId[] ids =
+                Stream.of(extendedKeyUsages.split(","))
+                        .map(PURPOSES::get)
+                        .toArray(KeyPurposeId[]::new);
+        sign(
+                name,
+                subject,
+                Instant.now(),
+                hosts,
+                Extension.create(Extension.keyUsage, false, new KeyUsage(keyUsages)),
+                Extension.create(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(ids)));
+    }
+
+    private void sign(
+            String name,
+            String subject,
+            Instant notBefore,
+            GeneralName[] hosts,
+            Extension... extensions)
+            throws Exception {
+        KeyPair keys = generateKeys();
+        var builder = builder(new X500Name(subject), keys, notBefore);
+        builder.addExtension(
+                Extension.authorityKeyIdentifier,
+                false,
+                new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(issuerKeys.getPublic()));
+        builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(hosts));
+        for (Extension extension : extensions) builder.addExtension(extension);
+        writePem(Path.of(certificate(name)), "CERTIFICATE", signed(builder));
+        writePem(Path.of(key(name)), "PRIVATE KEY", keys.getPrivate().getEncoded());
+    }
+
+    public String certificate(String name) {
+        return directory.resolve(name + ".pem").toString();
+    }
+
+    public String key(String name) {
+        return directory.resolve(name + ".key").toString();
+    }
+
+    /** Trusts this authority and no other. */
+    public SSLContext trustingContext() throws Exception {
+        TrustManagerFactory managers =
+                TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        managers.init(trustStore());
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(null, managers.getTrustManagers(), null);
+        return context;
+    }
+
+    private KeyStore trustStore() throws Exception {
+        KeyStore trusted = KeyStore.getInstance("PKCS12");
+        trusted.load(null, null);
+        try (InputStream in = Files.newInputStream(caFile())) {
+            var certificate = CertificateFactory.getInstance("X.509").generateCertificate(in);
+            trusted.setCertificateEntry("ca", certificate);
+        }
+        return trusted;
+    }
+
+    private static X509v3CertificateBuilder builder(
+            X500Name subject, KeyPair keys, Instant notBefore) throws Exception {
+        return new JcaX509v3CertificateBuilder(
+                        ISSUER,
+                        BigInteger.valueOf(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE)),
+                        Date.from(notBefore),
+                        Date.from(notBefore.plus(VALIDITY)),
+                        subject,
+                        keys.getPublic())
+                .addExtension(
+                        Extension.subjectKeyIdentifier,
+                        false,
+                        new JcaX509ExtensionUtils().createSubjectKeyIdentifier(keys.getPublic()));
+    }
+
+    private byte[] signed(X509v3CertificateBuilder builder) throws Exception {
+        var signer = new JcaContentSignerBuilder("SHA384withECDSA").build(issuerKeys.getPrivate());
+        return builder.build(signer).getEncoded();
+    }
+
+    private static KeyPair generateKeys() throws GeneralSecurityException {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+        generator.initialize(new ECGenParameterSpec("secp256r1"));
+        return generator.generateKeyPair();
+    }
+
+    private static GeneralName dnsName(String host) {
+        return new GeneralName(GeneralName.dNSName, host);
+    }
+
+    private static void writePem(Path file, String type, byte[] der) throws IOException {
+        try (var pem = new PemWriter(Files.newBufferedWriter(file))) {
+            pem.writeObject(new PemObject(type, der));
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package io.quorate.e2e.framework;
+
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.WatchGrpc;
+
+import java.util.concurrent.TimeUnit;
+
+/** One HTTP/2 connection of grpc-java's Netty client to a server, with the raw generated stubs. */
+public final class EtcdClient implements AutoCloseable {
+    private static final int MAX_INBOUND_BYTES = 1 << 30;
+
+    public final ManagedChannel channel;
+    public final KVGrpc.KVFutureStub kv;
+    final KVGrpc.KVStub kvAsync;
+    public final KVGrpc.KVBlockingStub kvBlocking;
+    public final LeaseGrpc.LeaseFutureStub lease;
+    public final MaintenanceGrpc.MaintenanceFutureStub maintenance;
+    public final WatchGrpc.WatchStub watch;
+
+    public EtcdClient(Member member) {
+        channel =
+                NettyChannelBuilder.forTarget("dns:///" + member.endpoint())
+                        .usePlaintext()
+                        .maxInboundMessageSize(MAX_INBOUND_BYTES)
+                        .build();
+        kv = KVGrpc.newFutureStub(channel);
+        kvAsync = KVGrpc.newStub(channel);
+        kvBlocking = KVGrpc.newBlockingStub(channel);
+        lease = LeaseGrpc.newFutureStub(channel);
+        maintenance = MaintenanceGrpc.newFutureStub(channel);
+        watch = WatchGrpc.newStub(channel);
+    }
+
+    @Override
+    public void close() {
+        channel.shutdownNow();
+        try {
+            channel.awaitTermination(10, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+}

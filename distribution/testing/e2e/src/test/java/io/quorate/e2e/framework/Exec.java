@@ -1,0 +1,71 @@
+package io.quorate.e2e.framework;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Runs a command line tool to its end. */
+public final class Exec {
+    /** {@code -Dexec.seconds}: more for long variants. */
+    private static final int TIMEOUT_SECONDS = Integer.getInteger("exec.seconds", 120);
+
+    private Exec() {}
+
+    /** What a tool answered; bytes are read as ISO-8859-1, so that none is lost. */
+    public record Result(int exitCode, String stdout, String stderr) {}
+
+    /**
+     * Runs {@code command} with {@code stdin} as its whole input.
+     *
+     * @param environment put over the current environment, from which {@code ETCD*} is removed
+     */
+    public static Result run(List<String> command, Map<String, String> environment, String stdin) {
+        ProcessBuilder builder = new ProcessBuilder(command);
+        builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));
+        builder.environment().putAll(environment);
+        try {
+            Process process = builder.start();
+            var stdout = drain(process.getInputStream());
+            var stderr = drain(process.getErrorStream());
+            try (OutputStream input = process.getOutputStream()) {
+                input.write(stdin.getBytes(StandardCharsets.ISO_8859_1));
+            } catch (IOException brokenPipe) {
+                // A tool that refuses its command line ends without reading its input.
+                if (process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                        && process.exitValue() == 0) {
+                    throw brokenPipe;
+                }
+            }
+            if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                process.destroyForcibly();
+                throw new AssertionError(
+                        "still running after " + TIMEOUT_SECONDS + " s: " + command);
+            }
+            return new Result(process.exitValue(), stdout.join(), stderr.join());
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot run " + command, e);
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static CompletableFuture<String> drain(InputStream stream) {
+        CompletableFuture<String> text = new CompletableFuture<>();
+        Thread.ofVirtual()
+                .start(() -> {
+                    try (stream) {
+                        text.complete(
+                                new String(stream.readAllBytes(), StandardCharsets.ISO_8859_1));
+                    } catch (IOException e) {
+                        text.completeExceptionally(e);
+                    }
+                });
+        return text;
+    }
+}

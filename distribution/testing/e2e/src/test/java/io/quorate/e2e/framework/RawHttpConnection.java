@@ -1,0 +1,125 @@
+package io.quorate.e2e.framework;
+
+import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * A connection of HTTP/1.1 that sends what it is given, right or wrong, which no client library
+ * does. Texts are bytes: a character for each. One thread at a time.
+ */
+public final class RawHttpConnection implements AutoCloseable {
+    private static final int READ_TIMEOUT_MILLIS = 30_000;
+
+    private final Socket socket;
+    private final InputStream in;
+    private boolean headRequest;
+    private Head head;
+    private long remaining;
+
+    /**
+     * What comes before the body.
+     *
+     * @param headers by their names in small letters
+     */
+    public record Head(int status, Map<String, String> headers) {
+        public String header(String name) {
+            return headers.getOrDefault(name, "-");
+        }
+    }
+
+    public RawHttpConnection(int port) throws IOException {
+        socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        socket.setTcpNoDelay(true);
+        socket.setSoTimeout(READ_TIMEOUT_MILLIS);
+        in = new BufferedInputStream(socket.getInputStream());
+    }
+
+    /**
+     * Sends a request; {@link #head} is to follow.
+     *
+     * @param headers lines of the head, each with its end; the length of the body is added
+     */
+    public void send(String method, String target, String headers, String body) throws IOException {
+        String request =
+                "%s %s HTTP/1.1\r\nHost: check\r\n%s%s\r\n%s"
+                        .formatted(
+                                method,
+                                target,
+                                headers,
+                                body.isEmpty() ? "" : "Content-Length: " + body.length() + "\r\n",
+                                body);
+        socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
+        headRequest = method.equals("HEAD");
+    }
+
+    /** Reads the head of the answer. */
+    public Head readHead() throws IOException {
+        int status = Integer.parseInt(readLine().split(" ", 3)[1]);
+        Map<String, String> received = new TreeMap<>();
+        for (String line = readLine(); !line.isEmpty(); line = readLine()) {
+            int colon = line.indexOf(':');
+            received.put(
+                    line.substring(0, colon).toLowerCase(Locale.ROOT),
+                    line.substring(colon + 1).strip());
+        }
+        head = new Head(status, received);
+        remaining =
+                headRequest || status == 204
+                        ? 0
+                        : Long.parseLong(received.getOrDefault("content-length", "0"));
+        return head;
+    }
+
+    /** The next piece of the body, which is an event in a stream of them; empty at its end. */
+    public String readChunk() throws IOException {
+        if (head.header("transfer-encoding").equals("chunked")) {
+            String chunk = readString(Integer.parseInt(readLine(), 16));
+            readLine();
+            return chunk;
+        }
+        String rest = readString((int) remaining);
+        remaining = 0;
+        return rest;
+    }
+
+    /** All that is left of the body. */
+    public String readBody() throws IOException {
+        StringBuilder body = new StringBuilder();
+        for (String chunk = readChunk(); !chunk.isEmpty(); chunk = readChunk()) body.append(chunk);
+        return body.toString();
+    }
+
+    /** Whether the server has said that no other request may follow. */
+    public boolean isClosing() {
+        return head != null && head.header("connection").equals("close");
+    }
+
+    private String readString(int bytes) throws IOException {
+        byte[] received = in.readNBytes(bytes);
+        if (received.length < bytes) throw new EOFException("an answer that is cut off");
+        return new String(received, StandardCharsets.UTF_8);
+    }
+
+    private String readLine() throws IOException {
+        ByteArrayOutputStream line = new ByteArrayOutputStream();
+        for (int b = in.read(); b != '\n'; b = in.read()) {
+            if (b < 0) throw new EOFException("an answer that is cut off");
+            if (b != '\r') line.write(b);
+        }
+        return line.toString(StandardCharsets.ISO_8859_1);
+    }
+
+    @Override
+    public void close() throws IOException {
+        socket.close();
+    }
+}

@@ -1,0 +1,122 @@
+package io.quorate.e2e.framework;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A script of etcdctl calls, read from {@code sessions/NAME.session}.
+ *
+ * <pre>{@code
+ * @formats simple json      the values of -w the whole session is run with
+ * @clients 3.4 3.7          the etcdctl it is run with
+ * @needs leases             before it there are leases 1234 and 5678
+ * @needs fresh              the servers are new
+ * # rows: CT-20 CT-21       the rows of etcd's behaviour that it shows, see docs/reference/compatibility.md
+ * # a comment
+ * $ put a 'one two'         a call; {rev}, {rev-3} stand for the store's revision before it
+ * $ txn
+ * < value("a") = "one two"  the call's standard input, line by line
+ * <
+ * }</pre>
+ *
+ * Words are split as a shell does it: {@code '…'} is taken as it is; in {@code "…"} and bare words
+ * {@code \xHH}, {@code \n}, {@code \"} and {@code \\} stand for the byte they name.
+ */
+public record SessionScript(
+        String name,
+        List<String> formats,
+        List<String> clients,
+        List<String> needs,
+        List<Command> commands) {
+
+    /**
+     * @param line where the call stands in the file
+     */
+    public record Command(int line, String text, String stdin) {
+
+        /** The words of the call, in a store of that revision. */
+        public List<String> args(long revision) {
+            return split(withRevision(text, revision));
+        }
+    }
+
+    public static SessionScript read(String name) {
+        try (InputStream file =
+                SessionScript.class.getResourceAsStream("/sessions/" + name + ".session")) {
+            if (file == null) throw new IllegalArgumentException("no session " + name);
+            return parse(name, new String(file.readAllBytes(), StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static SessionScript parse(String name, String text) {
+        List<String> formats = List.of("simple");
+        List<String> clients = List.of("3.4", "3.7");
+        List<String> needs = List.of();
+        List<Command> commands = new ArrayList<>();
+        int lineNumber = 0;
+        for (String line : text.lines().toList()) {
+            lineNumber++;
+            if (line.startsWith("@formats ")) formats = split(line.substring(9));
+            else if (line.startsWith("@clients ")) clients = split(line.substring(9));
+            else if (line.startsWith("@needs ")) needs = split(line.substring(7));
+            else if (line.startsWith("$ ")) {
+                commands.add(new Command(lineNumber, line.substring(2), ""));
+            } else if (line.startsWith("<")) {
+                commands.add(withInputLine(commands.removeLast(), line));
+            } else if (!line.isBlank() && !line.startsWith("#")) {
+                throw new IllegalArgumentException(name + ":" + lineNumber + ": " + line);
+            }
+        }
+        return new SessionScript(name, formats, clients, needs, commands);
+    }
+
+    private static Command withInputLine(Command command, String line) {
+        String input = line.startsWith("< ") ? line.substring(2) : line.substring(1);
+        return new Command(command.line, command.text, command.stdin + input + "\n");
+    }
+
+    private static String withRevision(String text, long revision) {
+        var matcher = java.util.regex.Pattern.compile("\\{rev([+-]\\d+)?}").matcher(text);
+        return matcher.replaceAll(match ->
+                Long.toString(
+                        revision + (match.group(1) == null ? 0 : Long.parseLong(match.group(1)))));
+    }
+
+    public static List<String> split(String text) {
+        List<String> args = new ArrayList<>();
+        StringBuilder arg = new StringBuilder();
+        boolean inArg = false;
+        char quote = 0;
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            if (quote == 0 && c == ' ') {
+                if (inArg) args.add(arg.toString());
+                arg.setLength(0);
+                inArg = false;
+                continue;
+            }
+            inArg = true;
+            if (c == quote) quote = 0;
+            else if (quote == 0 && (c == '\'' || c == '"')) quote = c;
+            else if (c == '\\' && quote != '\'') {
+                char kind = text.charAt(++i);
+                if (kind == 'x') {
+                    arg.append((char) Integer.parseInt(text.substring(i + 1, i + 3), 16));
+                    i += 2;
+                } else {
+                    arg.append(kind == 'n' ? '\n' : kind);
+                }
+            } else {
+                arg.append(c);
+            }
+        }
+        if (inArg) args.add(arg.toString());
+        return args;
+    }
+}

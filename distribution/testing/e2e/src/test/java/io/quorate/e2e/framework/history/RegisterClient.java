@@ -1,0 +1,158 @@
+package io.quorate.e2e.framework.history;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.TxnResponse;
+import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.engine.checker.Operation;
+import io.quorate.engine.checker.RegisterModel;
+import io.quorate.engine.checker.RegisterModel.Input;
+import io.quorate.engine.checker.RegisterModel.Output;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+
+/** One client that reads, writes, and compares and sets registers, and notes what it saw. */
+public final class RegisterClient {
+    public static final int KEYS = 4;
+
+    private final int clientId;
+    private final Client client;
+    private final Random random;
+    private final Map<String, List<Operation<Input, Output>>> histories = new HashMap<>();
+    // What it last saw or wrote, as the expectation of the next swap.
+    private final Map<String, String> lastSeen = new HashMap<>();
+    private int valueCounter;
+
+    public RegisterClient(int clientId, Client client, Random random) {
+        this.clientId = clientId;
+        this.client = client;
+        this.random = random;
+    }
+
+    public Map<String, List<Operation<Input, Output>>> histories() {
+        return histories;
+    }
+
+    public void runOperation() {
+        String key = key(random.nextInt(KEYS));
+        Input input = randomInput(key);
+        long invokedNanos = System.nanoTime();
+        Output output = null;
+        try {
+            output = execute(key, input);
+        } catch (StatusRuntimeException outcomeUnknown) {
+            // Nobody knows what became of it.
+        }
+        record(key, new Operation<>(clientId, input, output, invokedNanos, System.nanoTime()));
+        if (output != null) {
+            lastSeen.put(key, output.written() ? writtenValue(input) : output.value());
+        }
+    }
+
+    public static String key(int register) {
+        return "r/" + register;
+    }
+
+    /** Reads a key and fails when there is no answer. */
+    public Output read(String key) {
+        long invokedNanos = System.nanoTime();
+        Output output = execute(key, new RegisterModel.Read());
+        record(
+                key,
+                new Operation<>(
+                        clientId,
+                        new RegisterModel.Read(),
+                        output,
+                        invokedNanos,
+                        System.nanoTime()));
+        return output;
+    }
+
+    private void record(String key, Operation<Input, Output> operation) {
+        histories.computeIfAbsent(key, k -> new ArrayList<>()).add(operation);
+    }
+
+    private Input randomInput(String key) {
+        String value = clientId + "." + ++valueCounter;
+        return switch (random.nextInt(20)) {
+            case 0 -> new RegisterModel.Write(null);
+            case 1, 2, 3, 4, 5, 6 -> new RegisterModel.Write(value);
+            case 7, 8, 9, 10 -> new RegisterModel.CompareAndSwap(lastSeen.get(key), value);
+            default -> new RegisterModel.Read();
+        };
+    }
+
+    private static String writtenValue(Input input) {
+        return switch (input) {
+            case RegisterModel.Read read -> throw new AssertionError("a read wrote");
+            case RegisterModel.Write(String value) -> value;
+            case RegisterModel.CompareAndSwap(String expected, String value) -> value;
+        };
+    }
+
+    private Output execute(String key, Input input) {
+        ByteString name = ByteString.copyFromUtf8(key);
+        return switch (input) {
+            case RegisterModel.Read read ->
+                    Output.observed(client.kv().get(key).map(this::text).orElse(null));
+            case RegisterModel.Write(String value) -> {
+                if (value == null) {
+                    client.kv().delete(DeleteRangeRequest.newBuilder().setKey(name).build());
+                } else {
+                    client.kv().put(key, value);
+                }
+                yield Output.WRITTEN;
+            }
+            case RegisterModel.CompareAndSwap(String expected, String value) ->
+                    swapResult(client.kv().txn(swap(name, Optional.ofNullable(expected), value)));
+        };
+    }
+
+    private static TxnRequest swap(ByteString key, Optional<String> expected, String value) {
+        Compare.Builder compare =
+                Compare.newBuilder().setKey(key).setResult(Compare.CompareResult.EQUAL);
+        if (expected.isPresent()) {
+            compare.setTarget(Compare.CompareTarget.VALUE)
+                    .setValue(ByteString.copyFromUtf8(expected.get()));
+        } else {
+            compare.setTarget(Compare.CompareTarget.VERSION).setVersion(0);
+        }
+        PutRequest put =
+                PutRequest.newBuilder()
+                        .setKey(key)
+                        .setValue(ByteString.copyFromUtf8(value))
+                        .build();
+        return TxnRequest.newBuilder()
+                .addCompare(compare)
+                .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+                .addFailure(
+                        RequestOp.newBuilder()
+                                .setRequestRange(RangeRequest.newBuilder().setKey(key)))
+                .build();
+    }
+
+    private Output swapResult(TxnResponse response) {
+        if (response.getSucceeded()) {
+            return Output.WRITTEN;
+        }
+        List<KeyValue> current = response.getResponses(0).getResponseRange().getKvsList();
+        return Output.observed(current.isEmpty() ? null : text(current.getFirst()));
+    }
+
+    private String text(KeyValue current) {
+        return current.getValue().toStringUtf8();
+    }
+}

@@ -1,0 +1,114 @@
+package io.quorate.e2e.framework.history;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.client.Client;
+import io.quorate.api.client.Watch;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.api.proto.mvcc.Event;
+import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.engine.checker.WatchValidator;
+import io.quorate.engine.checker.WatchValidator.Change;
+import io.quorate.engine.checker.WatchValidator.ObservedEvent;
+import io.quorate.engine.checker.WatchValidator.Request;
+import io.quorate.engine.checker.WatchValidator.Response;
+import io.quorate.engine.checker.WatchValidator.Session;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Watches all keys from the first revision on, over whatever happens to the member it asks. */
+public final class WatchClient implements Runnable {
+    private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
+    private static final Request SPEC = new Request(key -> true, 1, true, true, true);
+
+    private final Watch watch;
+    private final String lastKey;
+    private final List<Response> received = new ArrayList<>();
+
+    /**
+     * @param lastKey ends the watch when it is written
+     */
+    public WatchClient(Client client, String lastKey) {
+        this.lastKey = lastKey;
+        this.watch =
+                client.watch(
+                        WatchCreateRequest.newBuilder()
+                                .setKey(ALL)
+                                .setRangeEnd(ALL)
+                                .setStartRevision(1)
+                                .setPrevKv(true)
+                                .build());
+    }
+
+    @Override
+    public void run() {
+        boolean done = false;
+        while (!done) {
+            Optional<WatchResponse> next = watch.next();
+            if (next.isEmpty()) {
+                return;
+            }
+            WatchResponse message = next.get();
+            received.add(
+                    message.getEventsCount() == 0
+                            ? new WatchValidator.Progress(message.getHeader().getRevision())
+                            : new WatchValidator.Events(
+                                    message.getHeader().getRevision(),
+                                    message.getEventsList().stream()
+                                            .map(WatchClient::toObservedEvent)
+                                            .toList()));
+            done =
+                    message.getEventsList().stream()
+                            .anyMatch(e -> e.getKv().getKey().toStringUtf8().equals(lastKey));
+        }
+        watch.close();
+    }
+
+    /** Ends it before its time. */
+    void close() {
+        watch.close();
+    }
+
+    /** An event as {@link WatchValidator} judges it. */
+    public static ObservedEvent toObservedEvent(Event event) {
+        KeyValue kv = event.getKv();
+        boolean delete = event.getType() == Event.EventType.DELETE;
+        return new ObservedEvent(
+                kv.getKey().toStringUtf8(),
+                delete ? null : kv.getValue().toStringUtf8(),
+                kv.getModRevision(),
+                kv.getCreateRevision(),
+                kv.getVersion(),
+                event.hasPrevKv() ? event.getPrevKv().getValue().toStringUtf8() : null);
+    }
+
+    /** The revisions as this watch saw them. */
+    public Map<Long, List<Change>> changes() {
+        Map<Long, List<Change>> changes = new TreeMap<>();
+        for (Response item : received) {
+            if (item instanceof WatchValidator.Events(long header, List<ObservedEvent> events)) {
+                for (ObservedEvent event : events) {
+                    changes.computeIfAbsent(event.revision(), r -> new ArrayList<>())
+                            .add(new Change(event.key(), event.value()));
+                }
+            }
+        }
+        return changes;
+    }
+
+    /** What is wrong with it, if these are the revisions. */
+    public List<String> violations(Map<Long, List<Change>> changes) {
+        WatchValidator validator = new WatchValidator();
+        long done = 0;
+        for (Map.Entry<Long, List<Change>> revision : changes.entrySet()) {
+            validator.recordWrite(revision.getKey(), revision.getValue());
+            done = revision.getKey();
+        }
+        return validator.check(List.of(new Session(SPEC, received)), done);
+    }
+}

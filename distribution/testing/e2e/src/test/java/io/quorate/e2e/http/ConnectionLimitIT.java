@@ -1,0 +1,75 @@
+package io.quorate.e2e.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.RawHttpConnection;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Client connections cannot use the file descriptors that a member needs for itself. */
+final class ConnectionLimitIT {
+    private static final int FILE_LIMIT = 600;
+    private static final int CONNECTION_LIMIT = FILE_LIMIT / 2;
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    void connectionOverTheLimitWaitsUntilAnotherCloses() throws Exception {
+        Path wrapper = members.newDirectory("wrapper").resolve("etcd");
+        Files.writeString(
+                wrapper,
+                "#!/bin/sh\nulimit -n %d\nexec '%s' \"$@\"\n"
+                        .formatted(FILE_LIMIT, Binaries.quorate()));
+        assertTrue(wrapper.toFile().setExecutable(true));
+        Member member = members.start("limited", wrapper);
+        assertTrue(member.log().contains("file descriptor limit is low"), member::diagnostics);
+
+        List<RawHttpConnection> open = new ArrayList<>();
+        try {
+            while (open.size() < CONNECTION_LIMIT) {
+                open.add(new RawHttpConnection(member.clientPort()));
+                put(open.getLast());
+            }
+            RawHttpConnection waiting = new RawHttpConnection(member.clientPort());
+            open.add(waiting);
+            waiting.send("GET", "/version", "", "");
+            for (int i = 0; i < 20; i++) put(open.get(i));
+            assertEquals(1, acceptQueueLength(member.clientPort()));
+
+            open.getFirst().close();
+            assertEquals(200, waiting.readHead().status());
+        } finally {
+            for (RawHttpConnection connection : open) connection.close();
+        }
+    }
+
+    private static void put(RawHttpConnection connection) throws IOException {
+        connection.send("POST", "/v3/kv/put", "", "{\"key\":\"YQ==\"}");
+        assertEquals(200, connection.readHead().status());
+        connection.readBody();
+    }
+
+    /** For a listening socket (state 0A), the kernel reports the accept queue as its rx_queue. */
+    private static int acceptQueueLength(int port) throws IOException {
+        for (String table : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
+            for (String line : Files.readAllLines(Path.of(table))) {
+                String[] columns = line.strip().split("\\s+");
+                if (columns[1].endsWith(":%04X".formatted(port)) && columns[3].equals("0A")) {
+                    return Integer.parseInt(columns[4].split(":")[1], 16);
+                }
+            }
+        }
+        throw new AssertionError("no listener on port " + port);
+    }
+}

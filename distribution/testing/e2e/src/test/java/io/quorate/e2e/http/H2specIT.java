@@ -1,0 +1,87 @@
+package io.quorate.e2e.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Certificates;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Runs the HTTP/2 conformance suite h2spec, in strict mode, against a member's client port. */
+@Timeout(300)
+final class H2specIT {
+    private static final int CASES = 146;
+    private static final Pattern FAILED = Pattern.compile("(?m)^ *\\S+ \\d+: (.*)\\n *-> ");
+
+    /**
+     * An endpoint that reads the whole request before it responds. One that responds early resets
+     * the stream and ignores the rest (RFC 9113 §8.1), which races with h2spec's invalid frames.
+     */
+    private static final String PATH = "/v3/kv/range";
+
+    /** Without a limit, h2spec skips the case that exceeds it. */
+    private static final String STREAM_LIMIT = "--max-concurrent-streams=100";
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    /**
+     * The one difference: without TLS, only the preface identifies HTTP/2 on a port that also
+     * serves HTTP/1.1 (RFC 9113 §3.3). Other bytes get "400 Bad Request" before the connection is
+     * closed, and §3.4 allows omitting GOAWAY. h2spec fails on parsing that response as a frame.
+     */
+    @Test
+    void plaintextPortConforms() {
+        Path h2spec = Binaries.h2spec();
+        Member member = members.start("plain", Binaries.quorate(), STREAM_LIMIT);
+        assertFailures(Set.of("Sends invalid connection preface"), h2spec, member);
+    }
+
+    @Test
+    void tlsPortConforms() throws Exception {
+        Path h2spec = Binaries.h2spec();
+        Certificates certificates = new Certificates(members.newDirectory("certificates"));
+        certificates.issue("server");
+        Member member =
+                members.create("tls", Binaries.quorate(), STREAM_LIMIT)
+                        .withTls()
+                        .addFlags("--cert-file=" + certificates.certificate("server"))
+                        .addFlags("--key-file=" + certificates.key("server"))
+                        .addFlags("--peer-auto-tls");
+        member.start();
+        assertFailures(Set.of(), h2spec, member, "--tls", "--insecure");
+    }
+
+    private static void assertFailures(
+            Set<String> allowed, Path h2spec, Member member, String... flags) {
+        List<String> command = new ArrayList<>(List.of(h2spec.toString(), "--strict"));
+        command.addAll(List.of("--port=" + member.clientPort(), "--path=" + PATH, "--timeout=10"));
+        command.addAll(List.of(flags));
+        Exec.Result result = Exec.run(command, Map.of(), "");
+        String out = result.stdout();
+        String report = out.substring(Math.max(0, out.indexOf("Failures:"))) + result.stderr();
+        Set<String> failed =
+                FAILED.matcher(report).results().map(m -> m.group(1)).collect(Collectors.toSet());
+        assertEquals(allowed, failed, report);
+        String summary =
+                "%d tests, %d passed, 0 skipped, %d failed"
+                        .formatted(CASES, CASES - allowed.size(), allowed.size());
+        assertTrue(report.contains(summary), report);
+        assertTrue(member.isAlive(), member::diagnostics);
+        assertFalse(member.log().contains("Exception"), member::diagnostics);
+    }
+}

@@ -1,0 +1,237 @@
+package io.quorate.e2e.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.common.util.concurrent.ListenableFuture;
+import com.google.protobuf.ByteString;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.PutResponse;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.EtcdClient;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * What a busy HTTP/2 connection goes through, with grpc-java's Netty client against the server
+ * process: no call fails that should not, and the server's memory stays bounded.
+ */
+final class Http2StreamIT {
+    private static final int TIMEOUT_SECONDS = 120;
+    private static final int LARGE_BYTES = 300_000;
+    private static final ByteString LARGE_KEY = ByteString.copyFromUtf8("large");
+    private static final ByteString SMALL_KEY = ByteString.copyFromUtf8("small");
+
+    /** How much memory a storm may leave behind: heap that the collector has not yet given back. */
+    private static final long MAX_RSS_GROWTH_BYTES = 512L << 20;
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private Member member;
+    private EtcdClient client;
+
+    @BeforeEach
+    void start() throws Exception {
+        // What the collector leaves for later is not what may grow.
+        member =
+                members.create("streams", Binaries.quorate())
+                        .withEnv("QUORATE_JAVA_OPTS", "-Xmx320m");
+        member.start();
+        client = new EtcdClient(member);
+        byte[] large = new byte[LARGE_BYTES];
+        new Random(1).nextBytes(large);
+        put(LARGE_KEY, ByteString.copyFrom(large)).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        put(SMALL_KEY, SMALL_KEY).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    @AfterEach
+    void close() {
+        client.close();
+    }
+
+    @Test
+    @Tag("GS-08")
+    void thousandConcurrentCallsShareOneConnection() throws Exception {
+        for (int round = 0; round < 3; round++) {
+            List<ListenableFuture<RangeResponse>> calls = new ArrayList<>();
+            for (int i = 0; i < 1000; i++) calls.add(get(SMALL_KEY));
+            for (var call : calls) assertEquals(1, await(call).getCount());
+        }
+    }
+
+    @Test
+    @Tag("GS-05")
+    void largeResponsesShareFlowControlWindow() throws Exception {
+        long before = member.residentBytes();
+        for (int round = 0; round < 5; round++) {
+            List<ListenableFuture<RangeResponse>> calls = new ArrayList<>();
+            for (int i = 0; i < 40; i++) calls.add(get(LARGE_KEY));
+            for (var call : calls) {
+                assertEquals(LARGE_BYTES, await(call).getKvs(0).getValue().size());
+            }
+        }
+        assertMemoryBounded(before);
+    }
+
+    @Test
+    @Tag("GS-04")
+    void largeRequestsShareFlowControlWindow() throws Exception {
+        byte[] value = new byte[16_000];
+        for (int round = 0; round < 5; round++) {
+            List<ListenableFuture<PutResponse>> calls = new ArrayList<>();
+            for (int i = 0; i < 100; i++) {
+                calls.add(put(ByteString.copyFromUtf8("put-" + i), ByteString.copyFrom(value)));
+            }
+            for (var call : calls) assertTrue(await(call).getHeader().getRevision() > 1);
+        }
+        RangeRequest all =
+                RangeRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("put-"))
+                        .setRangeEnd(ByteString.copyFromUtf8("put."))
+                        .build();
+        assertEquals(100, await(client.kv.range(all)).getCount());
+    }
+
+    /** Readers that take nothing: their answers wait in the server, others are served. */
+    @Test
+    @Tag("T7")
+    void slowReadersDoNotBlockOtherClients() throws Exception {
+        long before = member.residentBytes();
+        List<SlowReader> slow = new ArrayList<>();
+        try (EtcdClient other = new EtcdClient(member)) {
+            for (int i = 0; i < 100; i++) slow.add(new SlowReader(client));
+            for (int i = 0; i < 200; i++) {
+                RangeRequest small = RangeRequest.newBuilder().setKey(SMALL_KEY).build();
+                assertEquals(1, await(other.kv.range(small)).getCount());
+            }
+            assertMemoryBounded(before);
+        }
+        for (SlowReader reader : slow) reader.read();
+        for (SlowReader reader : slow) {
+            assertEquals(LARGE_BYTES, reader.response.get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        }
+    }
+
+    /** Calls given up at once; the connection and its other calls live on. */
+    @Test
+    @Tag("KV-24")
+    @Tag("T29")
+    void canceledCallsDoNotAffectOtherCalls() throws Exception {
+        long before = member.residentBytes();
+        AtomicInteger unexpected = new AtomicInteger();
+        // Fewer than the server takes for an attack.
+        for (int round = 0; round < 8; round++) {
+            List<ListenableFuture<RangeResponse>> kept = new ArrayList<>();
+            for (int i = 0; i < 200; i++) {
+                if (i % 10 == 0) kept.add(get(SMALL_KEY));
+                startAndCancel(i % 2 == 0 ? LARGE_KEY : SMALL_KEY, unexpected);
+            }
+            for (var call : kept) assertEquals(1, await(call).getCount());
+        }
+        assertEquals(0, unexpected.get(), "calls that failed otherwise than canceled");
+        assertMemoryBounded(before);
+    }
+
+    /** A server may cut off a client that does nothing but give up calls; it serves the others. */
+    @Test
+    @Tag("T29")
+    void resetFloodDoesNotAffectOtherConnections() throws Exception {
+        long before = member.residentBytes();
+        AtomicInteger ignored = new AtomicInteger();
+        try (EtcdClient other = new EtcdClient(member)) {
+            for (int round = 0; round < 50; round++) {
+                for (int i = 0; i < 200; i++) startAndCancel(LARGE_KEY, ignored);
+                RangeRequest small = RangeRequest.newBuilder().setKey(SMALL_KEY).build();
+                assertEquals(1, await(other.kv.range(small)).getCount());
+            }
+        }
+        assertMemoryBounded(before);
+    }
+
+    private void startAndCancel(ByteString key, AtomicInteger unexpected) {
+        ListenableFuture<RangeResponse> call = get(key);
+        call.addListener(() -> countUnexpectedFailure(call, unexpected), Runnable::run);
+        call.cancel(true);
+    }
+
+    private static void countUnexpectedFailure(
+            ListenableFuture<RangeResponse> call, AtomicInteger unexpected) {
+        if (call.isCancelled()) return;
+        try {
+            call.get();
+        } catch (Exception e) {
+            unexpected.incrementAndGet();
+        }
+    }
+
+    private ListenableFuture<PutResponse> put(ByteString key, ByteString value) {
+        return client.kv.put(PutRequest.newBuilder().setKey(key).setValue(value).build());
+    }
+
+    private ListenableFuture<RangeResponse> get(ByteString key) {
+        return client.kv.range(RangeRequest.newBuilder().setKey(key).build());
+    }
+
+    private static <T> T await(ListenableFuture<T> call) throws Exception {
+        try {
+            return call.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        } catch (java.util.concurrent.ExecutionException e) {
+            throw new AssertionError("a call failed: " + e.getCause().getMessage(), e);
+        }
+    }
+
+    private void assertMemoryBounded(long before) {
+        long growth = member.residentBytes() - before;
+        assertTrue(
+                growth < MAX_RSS_GROWTH_BYTES,
+                () -> "resident memory grew by " + (growth >> 20) + " MiB" + member.diagnostics());
+    }
+
+    /** A call for the large value that asks for its answer only when told to. */
+    private static final class SlowReader extends ClientCall.Listener<RangeResponse> {
+        private final CompletableFuture<Integer> response = new CompletableFuture<>();
+        private final ClientCall<RangeRequest, RangeResponse> call;
+
+        SlowReader(EtcdClient client) {
+            call = client.channel.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
+            call.start(this, new Metadata());
+            call.sendMessage(RangeRequest.newBuilder().setKey(LARGE_KEY).build());
+            call.halfClose();
+        }
+
+        void read() {
+            call.request(2);
+        }
+
+        @Override
+        public void onMessage(RangeResponse message) {
+            response.complete(message.getKvs(0).getValue().size());
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            if (!status.isOk()) response.completeExceptionally(status.asRuntimeException());
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package io.quorate.e2e.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.api.common.JsonReader;
+import io.quorate.e2e.framework.Member;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** A client that works on a member beside the browser, by JSON. A character stands for a byte. */
+record JsonClient(Member member) {
+    private static final HttpClient HTTP =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private static final int TXN_OPS = 128;
+
+    static String base64(String bytes) {
+        return Base64.getEncoder().encodeToString(bytes.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    /** Makes a call that must succeed; its JSON is written with single quotes. */
+    Map<?, ?> call(String path, String json, Object... values) {
+        var request =
+                HttpRequest.newBuilder(URI.create("http://" + member.endpoint() + path))
+                        .headers("X-Quorate-Console", "1", "Sec-Fetch-Site", "same-origin")
+                        .POST(
+                                HttpRequest.BodyPublishers.ofString(
+                                        json.formatted(values).replace('\'', '"')));
+        try {
+            var response = HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
+            assertEquals(200, response.statusCode(), response::body);
+            return (Map<?, ?>) JsonReader.parse(response.body());
+        } catch (IOException | InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** Answers with the revision. */
+    long put(String key, String value) {
+        return put(key, value, 0);
+    }
+
+    long put(String key, String value, long lease) {
+        var response =
+                call(
+                        "/v3/kv/put",
+                        "{'key':'%s','value':'%s','lease':'%d'}",
+                        base64(key),
+                        base64(value),
+                        lease);
+        return Long.parseLong((String) ((Map<?, ?>) response.get("header")).get("revision"));
+    }
+
+    /** Puts keys whose names are a format with their number. */
+    void fill(String format, int count, int valueBytes) {
+        String value = base64("v".repeat(valueBytes));
+        for (int from = 0; from < count; from += TXN_OPS) {
+            String puts =
+                    IntStream.range(from, Math.min(count, from + TXN_OPS))
+                            .mapToObj(i -> base64(format.formatted(i)))
+                            .map(key ->
+                                    "{'request_put':{'key':'" + key + "','value':'" + value + "'}}")
+                            .collect(Collectors.joining(","));
+            call("/v3/kv/txn", "{'success':[%s]}", puts);
+        }
+    }
+
+    Optional<String> get(String key) {
+        return Optional.ofNullable(
+                        (List<?>) call("/v3/kv/range", "{'key':'%s'}", base64(key)).get("kvs"))
+                .map(kvs -> (String) ((Map<?, ?>) kvs.getFirst()).get("value"))
+                .map(value ->
+                        new String(Base64.getDecoder().decode(value), StandardCharsets.ISO_8859_1));
+    }
+}

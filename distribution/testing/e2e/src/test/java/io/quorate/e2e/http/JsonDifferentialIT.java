@@ -1,0 +1,140 @@
+package io.quorate.e2e.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** The same calls as JSON, at our server and at a real etcd: equal answers, but for the times. */
+@Timeout(300)
+final class JsonDifferentialIT {
+    private static final String PEER_URL = "http://127.0.0.1:2380";
+    private static final Pattern CALL = Pattern.compile("(?:(\\d+) lines )?(\\S+) ?(.*)");
+    private static final List<String> HEADERS =
+            List.of("content-type", "grpc-metadata-content-type", "access-control-allow-origin");
+
+    /** What no two servers have in common. */
+    private static final Pattern VARIABLE_FIELDS =
+            Pattern.compile("\"(raft_term|TTL|token)\":(\"[^\"]*\"|\\d+)");
+
+    /** Blanks that etcd's library for JSON puts in or not, by the build. */
+    private static final Pattern OPTIONAL_SPACE = Pattern.compile("(?<=[,:])[ \u00a0]");
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    @Tag("GW-02")
+    @Tag("GW-15")
+    @Tag("GW-16")
+    @Tag("GW-17")
+    @Tag("GW-18")
+    @Tag("GW-19")
+    @Tag("GW-20")
+    @Tag("GW-21")
+    @Tag("GW-24")
+    @Tag("LE-13")
+    void everyResponseMatchesEtcd() throws IOException, InterruptedException {
+        String[] flags = {
+            "--initial-advertise-peer-urls=" + PEER_URL, "--initial-cluster=m1=" + PEER_URL
+        };
+        Member etcd = members.start("real", Binaries.etcd37(), flags);
+        Member quorate = members.start("ours", Binaries.quorate(), flags);
+        List<String> expected = new ArrayList<>();
+        List<String> actual = new ArrayList<>();
+        try (HttpClient client = HttpClient.newHttpClient()) {
+            for (String call : calls()) {
+                expected.add(call + "\n  " + send(client, etcd, call));
+                actual.add(call + "\n  " + send(client, quorate, call));
+            }
+        }
+        assertEquals(String.join("\n", expected), String.join("\n", actual));
+    }
+
+    /** The calls of the file, and a comparison of each kind with each result. */
+    private static List<String> calls() throws IOException {
+        List<String> calls = new ArrayList<>();
+        try (InputStream file = JsonDifferentialIT.class.getResourceAsStream("/json/calls.txt")) {
+            String text = new String(file.readAllBytes(), StandardCharsets.UTF_8);
+            text.lines().filter(line -> !line.startsWith("#")).forEach(calls::add);
+        }
+        List<String> targets =
+                List.of(
+                        "\"VERSION\",\"version\":\"1\"",
+                        "\"CREATE\",\"create_revision\":\"2\"",
+                        "\"MOD\",\"mod_revision\":2",
+                        "\"VALUE\",\"value\":\"MQ==\"",
+                        "\"LEASE\",\"lease\":\"0\"");
+        for (String target : targets) {
+            for (String result : List.of("EQUAL", "GREATER", "LESS", "NOT_EQUAL")) {
+                for (String key : List.of("YQ==", "bm9uZQ==")) {
+                    calls.add(
+                            "/v3/kv/txn {\"compare\":[{\"key\":\"%s\",\"result\":\"%s\",\"target\":%s}]}"
+                                    .formatted(key, result, target));
+                }
+            }
+        }
+        return calls;
+    }
+
+    private static String send(HttpClient client, Member member, String call)
+            throws IOException, InterruptedException {
+        Matcher parts = CALL.matcher(call);
+        if (!parts.matches()) throw new IllegalArgumentException(call);
+        HttpRequest request =
+                HttpRequest.newBuilder(URI.create("http://" + member.endpoint() + parts.group(2)))
+                        .version(HttpClient.Version.HTTP_1_1)
+                        .POST(BodyPublishers.ofString(parts.group(3)))
+                        .build();
+        HttpResponse<InputStream> response;
+        try {
+            response = client.send(request, BodyHandlers.ofInputStream());
+        } catch (IOException e) {
+            throw new IOException("no answer to " + call + member.diagnostics(), e);
+        }
+        String body;
+        try (BufferedReader lines =
+                new BufferedReader(
+                        new InputStreamReader(response.body(), StandardCharsets.UTF_8))) {
+            long maxLines =
+                    parts.group(1) == null ? Long.MAX_VALUE : Long.parseLong(parts.group(1));
+            body = lines.lines().limit(maxLines).collect(Collectors.joining("\n  "));
+        }
+        String headers =
+                HEADERS.stream()
+                        .map(name -> response.headers().firstValue(name).orElse("-"))
+                        .collect(Collectors.joining(", "));
+        String normalized =
+                VARIABLE_FIELDS
+                        .matcher(body)
+                        .replaceAll("\"$1\":*")
+                        .replace(member.endpoint(), "URL");
+        return response.statusCode()
+                + " "
+                + headers
+                + "\n  "
+                + OPTIONAL_SPACE.matcher(normalized).replaceAll("");
+    }
+}

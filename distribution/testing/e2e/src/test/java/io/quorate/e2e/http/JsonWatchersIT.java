@@ -1,0 +1,290 @@
+package io.quorate.e2e.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Certificates;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Many clients that speak JSON: some read all, some read nothing, some vanish. */
+@Timeout(300)
+final class JsonWatchersIT {
+    /** {@code -Djson.seconds=60}: with a minute or more the time that puts take is judged too. */
+    private static final int SECONDS = Integer.getInteger("json.seconds", 4);
+
+    private static final int LONG_SECONDS = 60;
+    private static final int WATCHERS = 260;
+    private static final int PUTS_PER_SECOND = 50;
+    private static final long MAX_PUT_MILLIS = 100;
+    private static final int TIMEOUT_SECONDS = 120;
+
+    private static final int STALLED_CLIENTS = 100;
+    private static final int LARGE_BYTES = 300_000;
+    private static final long MAX_RSS_GROWTH_BYTES = 512L << 20;
+
+    private static final Pattern VALUE = Pattern.compile("\"value\":\"([^\"]*)\"");
+    private static final Pattern TOKEN = Pattern.compile("\"token\":\"([^\"]*)\"");
+
+    /** All keys below {@code w/}. */
+    private static final String WATCH =
+            "{\"create_request\":{\"key\":\"dy8=\",\"range_end\":\"dzA=\"}}";
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    /** A watch that must be told of each number, one after the other. */
+    private static final class SequenceSubscriber implements Flow.Subscriber<String> {
+        private final int expectedCount;
+        private final CompletableFuture<Void> created = new CompletableFuture<>();
+        private final CompletableFuture<Void> completed = new CompletableFuture<>();
+        private int next;
+
+        SequenceSubscriber(int expectedCount) {
+            this.expectedCount = expectedCount;
+        }
+
+        @Override
+        public void onSubscribe(Flow.Subscription subscription) {
+            subscription.request(Long.MAX_VALUE);
+        }
+
+        @Override
+        public void onNext(String line) {
+            if (line.contains("\"created\":true")) created.complete(null);
+            Matcher value = VALUE.matcher(line);
+            while (value.find()) {
+                if (!text(value.group(1)).equals(Integer.toString(next++))) {
+                    onError(new AssertionError("expected " + (next - 1) + " in " + line));
+                }
+            }
+            if (next == expectedCount) completed.complete(null);
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            created.completeExceptionally(failure);
+            completed.completeExceptionally(failure);
+        }
+
+        @Override
+        public void onComplete() {
+            onError(new AssertionError("the watch has ended before number " + next));
+        }
+    }
+
+    /** Half of the watches have a connection each, the others share one of HTTP/2. */
+    @Test
+    @Tag("GW-16")
+    void manyAuthenticatedHttpsWatchesMissNoEvents() throws Exception {
+        Certificates certificates = new Certificates(members.newDirectory("keys"));
+        certificates.issueForJdk("server");
+        Member member =
+                members.create(
+                                "ours",
+                                Binaries.quorate(),
+                                "--cert-file=" + certificates.certificate("server"),
+                                "--key-file=" + certificates.key("server"),
+                                "--peer-auto-tls")
+                        .withProductionJit()
+                        .withEnv("QUORATE_JAVA_OPTS", "-Xmx320m")
+                        .withTls();
+        member.start();
+        int puts = SECONDS * PUTS_PER_SECOND;
+        HttpClient http1 = client(certificates, HttpClient.Version.HTTP_1_1);
+        HttpClient http2 = client(certificates, HttpClient.Version.HTTP_2);
+        try {
+            String token = enableAuth(http1, member);
+            List<SequenceSubscriber> subscribers = new ArrayList<>();
+            for (int i = 0; i < WATCHERS; i++) {
+                SequenceSubscriber subscriber = new SequenceSubscriber(puts);
+                subscribers.add(subscriber);
+                (i % 2 == 0 ? http1 : http2)
+                        .sendAsync(
+                                request(member, "/v3/watch", WATCH, token),
+                                BodyHandlers.fromLineSubscriber(subscriber))
+                        .exceptionally(failure -> {
+                            subscriber.onError(failure);
+                            return null;
+                        });
+                // One by one: so many handshakes at once may take longer than a server waits.
+                await(subscriber.created);
+            }
+            long before = member.residentBytes();
+            List<Long> millis = put(http1, member, token, puts);
+            for (SequenceSubscriber subscriber : subscribers) await(subscriber.completed);
+            long growth = member.residentBytes() - before;
+            System.out.printf(
+                    "%d puts beside %d watches by HTTPS: median %d ms, longest %d ms, %d MiB"
+                            + " more%n",
+                    puts, WATCHERS, millis.get(millis.size() / 2), millis.getLast(), growth >> 20);
+            assertTrue(growth < MAX_RSS_GROWTH_BYTES, member::diagnostics);
+            if (SECONDS >= LONG_SECONDS) {
+                assertTrue(millis.getLast() <= MAX_PUT_MILLIS, millis.getLast() + " ms");
+            }
+        } finally {
+            // To close them would wait for the watches.
+            http1.shutdownNow();
+            http2.shutdownNow();
+        }
+    }
+
+    private static HttpClient client(Certificates certificates, HttpClient.Version version)
+            throws Exception {
+        return HttpClient.newBuilder()
+                .sslContext(certificates.trustingContext())
+                .version(version)
+                .build();
+    }
+
+    private static HttpRequest request(Member member, String path, String body, String token) {
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(URI.create(member.endpoint() + path))
+                        .POST(BodyPublishers.ofString(body));
+        if (!token.isEmpty()) request.header("Authorization", token);
+        return request.build();
+    }
+
+    private static String call(
+            HttpClient client, Member member, String path, String body, String token)
+            throws IOException, InterruptedException {
+        HttpResponse<String> response =
+                client.send(request(member, path, body, token), BodyHandlers.ofString());
+        assertEquals(200, response.statusCode(), () -> path + ": " + response.body());
+        return response.body();
+    }
+
+    /** Switches auth on; root's token. */
+    private static String enableAuth(HttpClient client, Member member) throws Exception {
+        String root = "{\"name\":\"root\",\"password\":\"pw\"}";
+        call(client, member, "/v3/auth/user/add", root, "");
+        call(client, member, "/v3/auth/role/add", "{\"name\":\"root\"}", "");
+        call(client, member, "/v3/auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}", "");
+        call(client, member, "/v3/auth/enable", "{}", "");
+        Matcher token = TOKEN.matcher(call(client, member, "/v3/auth/authenticate", root, ""));
+        assertTrue(token.find());
+        return token.group(1);
+    }
+
+    /**
+     * Puts the numbers at a steady pace; how many milliseconds each took since it was due, sorted.
+     * The first quarter, in which the server compiles, is left out.
+     */
+    private static List<Long> put(HttpClient client, Member member, String token, int puts)
+            throws Exception {
+        long start = System.nanoTime();
+        List<Long> millis = new ArrayList<>();
+        for (int i = 0; i < puts; i++) {
+            long due = start + i * TimeUnit.SECONDS.toNanos(1) / PUTS_PER_SECOND;
+            while (System.nanoTime() < due) LockSupport.parkNanos(due - System.nanoTime());
+            String put =
+                    "{\"key\":\"%s\",\"value\":\"%s\"}"
+                            .formatted(base64("w/" + i % 10), base64(Integer.toString(i)));
+            call(client, member, "/v3/kv/put", put, token);
+            long latency = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - due);
+            if (i >= puts / 4) millis.add(latency);
+        }
+        Collections.sort(millis);
+        return millis;
+    }
+
+    private static String base64(String text) {
+        return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static String text(String base64) {
+        return new String(Base64.getDecoder().decode(base64), StandardCharsets.UTF_8);
+    }
+
+    private static void await(CompletableFuture<Void> future) throws Exception {
+        future.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /**
+     * Clients that never read: half of them watch a key of 300 kB that changes, half ask for it
+     * again and again. What they are owed stays bounded, others are served, and when they go
+     * without a word nothing is left of them.
+     */
+    @Test
+    @Tag("GW-07")
+    void stalledOrResetClientsDoNotAffectOthers() throws Exception {
+        Member member =
+                members.create("ours", Binaries.quorate()).withEnv("QUORATE_JAVA_OPTS", "-Xmx320m");
+        member.start();
+        String large = "{\"key\":\"dy8x\",\"value\":\"" + "A".repeat(LARGE_BYTES) + "\"}";
+        long before = member.residentBytes();
+        List<Socket> stalled = new ArrayList<>();
+        try (HttpClient client = HttpClient.newHttpClient()) {
+            for (int i = 0; i < STALLED_CLIENTS; i++) {
+                Socket socket = new Socket("127.0.0.1", member.clientPort());
+                stalled.add(socket);
+                String requests =
+                        i % 2 == 0
+                                ? post("/v3/watch", WATCH)
+                                : post("/v3/kv/range", "{\"key\":\"dy8x\"}").repeat(50);
+                socket.getOutputStream().write(requests.getBytes(StandardCharsets.US_ASCII));
+            }
+            Cluster.await(() -> watchers(member) == STALLED_CLIENTS / 2, member::diagnostics);
+            for (int i = 0; i < 20; i++) {
+                assertEquals(200, status(client, member, "/v3/kv/put", large));
+                assertEquals(200, status(client, member, "/v3/kv/range", "{\"key\":\"dy8x\"}"));
+            }
+            long growth = member.residentBytes() - before;
+            assertTrue(
+                    growth < MAX_RSS_GROWTH_BYTES,
+                    () -> (growth >> 20) + " MiB more" + member.diagnostics());
+            for (Socket socket : stalled) {
+                // Without a word: the server gets a reset, as from a machine that is switched off.
+                socket.setSoLinger(true, 0);
+                socket.close();
+            }
+            Cluster.await(() -> watchers(member) == 0, member::diagnostics);
+            assertEquals(200, status(client, member, "/v3/kv/range", "{\"key\":\"dy8x\"}"));
+        }
+    }
+
+    private static double watchers(Member member) {
+        return member.metric("etcd_debugging_mvcc_watcher_total");
+    }
+
+    private static int status(HttpClient client, Member member, String path, String body)
+            throws IOException, InterruptedException {
+        HttpRequest request =
+                HttpRequest.newBuilder(URI.create("http://" + member.endpoint() + path))
+                        .version(HttpClient.Version.HTTP_1_1)
+                        .POST(BodyPublishers.ofString(body))
+                        .build();
+        return client.send(request, BodyHandlers.discarding()).statusCode();
+    }
+
+    private static String post(String path, String body) {
+        return "POST %s HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s"
+                .formatted(path, body.length(), body);
+    }
+}

@@ -1,0 +1,324 @@
+package io.quorate.e2e.kv;
+
+import static org.junit.jupiter.api.Assertions.fail;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.stub.StreamObserver;
+import io.quorate.api.proto.HashKVRequest;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchRequest;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.e2e.framework.ApiOperation;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.CanonicalResponse;
+import io.quorate.e2e.framework.EtcdClient;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.OperationGenerator;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Sends the same random calls to our server and to a real etcd and compares all answers field by
+ * field, with what {@link CanonicalResponse} takes out.
+ *
+ * <p>{@code -Dseed=N} replays a run, {@code -Doperations=N} sets its length, {@code
+ * -Dreference=FILE} compares with another server.
+ */
+final class RandomDifferentialIT {
+    private static final int OPERATIONS = Integer.getInteger("operations", 4_000);
+    private static final int CHECKPOINT_EVERY = 2_000;
+    private static final int CHECKPOINT_READS = 10;
+    private static final int MAX_CONCURRENT_READS = 16;
+    private static final int HISTORY_SIZE = 12;
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private final Deque<String> recent = new ArrayDeque<>();
+
+    /** How many answers of each kind there were: a run that met refusals only shows it here. */
+    private final Map<String, Integer> outcomeCounts = new TreeMap<>();
+
+    private long seed;
+    private int completed;
+
+    @Test
+    @Tag("KV-01")
+    @Tag("KV-02")
+    @Tag("KV-03")
+    @Tag("KV-04")
+    @Tag("KV-05")
+    @Tag("KV-06")
+    @Tag("KV-07")
+    @Tag("KV-09")
+    @Tag("KV-10")
+    @Tag("KV-11")
+    @Tag("KV-12")
+    @Tag("KV-13")
+    @Tag("KV-14")
+    @Tag("KV-16")
+    @Tag("KV-17")
+    @Tag("KV-18")
+    @Tag("KV-19")
+    @Tag("KV-20")
+    @Tag("KV-25")
+    @Tag("KV-27")
+    @Tag("KV-29")
+    @Tag("KV-32")
+    @Tag("KV-33")
+    @Tag("KV-34")
+    @Tag("KV-35")
+    @Tag("KV-36")
+    @Tag("KV-37")
+    @Tag("KV-38")
+    @Tag("KV-39")
+    @Tag("KV-40")
+    @Tag("KV-42")
+    @Tag("KV-44")
+    @Tag("TX-01")
+    @Tag("TX-02")
+    @Tag("TX-03")
+    @Tag("TX-04")
+    @Tag("TX-05")
+    @Tag("TX-06")
+    @Tag("TX-07")
+    @Tag("TX-08")
+    @Tag("TX-09")
+    @Tag("TX-10")
+    @Tag("TX-11")
+    @Tag("TX-12")
+    @Tag("TX-13")
+    @Tag("TX-14")
+    @Tag("TX-15")
+    @Tag("TX-16")
+    @Tag("TX-17")
+    @Tag("TX-18")
+    @Tag("TX-19")
+    @Tag("TX-20")
+    @Tag("TX-21")
+    @Tag("TX-23")
+    @Tag("TX-24")
+    @Tag("TX-25")
+    @Tag("SE-01")
+    @Tag("SE-02")
+    @Tag("SE-03")
+    @Tag("SE-04")
+    @Tag("SE-05")
+    @Tag("SE-06")
+    @Tag("SE-07")
+    @Tag("SE-09")
+    @Tag("SE-10")
+    @Tag("SE-13")
+    @Tag("SE-14")
+    @Tag("SE-16")
+    @Tag("SE-17")
+    @Tag("SE-40")
+    void randomRequestsGetSameResponsesAsEtcd() throws Exception {
+        compare(false);
+    }
+
+    /** Also leases, and what a watcher of the whole key space is told. */
+    @Test
+    @Tag("SE-08")
+    void randomRequestsWithLeasesProduceSameEventsAsEtcd() throws Exception {
+        compare(true);
+    }
+
+    private void compare(boolean leases) throws Exception {
+        seed = Long.getLong("seed", System.nanoTime());
+        System.out.println("random differential: -Dseed=" + seed + " -Doperations=" + OPERATIONS);
+        Member quorate = members.start("ours", Binaries.quorate());
+        Member etcd = members.start("real", reference());
+        try (EtcdClient quorateClient = new EtcdClient(quorate);
+                EtcdClient etcdClient = new EtcdClient(etcd)) {
+            compare(quorateClient, etcdClient, leases);
+        }
+    }
+
+    private static java.nio.file.Path reference() {
+        String override = System.getProperty("reference", "");
+        return override.isEmpty() ? Binaries.etcd37() : java.nio.file.Path.of(override);
+    }
+
+    private void compare(EtcdClient quorate, EtcdClient etcd, boolean leases) throws Exception {
+        Watcher quorateWatcher = new Watcher();
+        Watcher etcdWatcher = new Watcher();
+        if (leases) {
+            quorateWatcher.start(quorate);
+            etcdWatcher.start(etcd);
+        }
+        OperationGenerator generator = new OperationGenerator(seed, leases);
+        List<ApiOperation> batch = new ArrayList<>();
+        for (int i = 0; i < OPERATIONS; i++) {
+            ApiOperation next = generator.next();
+            batch.add(next);
+            // Reads change nothing, so many go at once; a write goes alone, after them.
+            if (next.isReadOnly() && batch.size() < MAX_CONCURRENT_READS) continue;
+            if (!next.isReadOnly()) {
+                run(quorate, etcd, generator, batch.subList(0, batch.size() - 1));
+                batch.subList(0, batch.size() - 1).clear();
+            }
+            run(quorate, etcd, generator, batch);
+            batch.clear();
+            if (completed / CHECKPOINT_EVERY != (completed - 1) / CHECKPOINT_EVERY) {
+                checkpoint(quorate, etcd, generator);
+            }
+        }
+        run(quorate, etcd, generator, batch);
+        checkpoint(quorate, etcd, generator);
+        if (leases) {
+            PutRequest last = PutRequest.newBuilder().setKey(Watcher.LAST).build();
+            run(quorate, etcd, generator, List.of(new ApiOperation.Put(last)));
+            assertSameEvents(quorateWatcher.events(), etcdWatcher.events());
+        }
+        System.out.println("answers: " + outcomeCounts);
+    }
+
+    /** Sends all operations at once and compares the answers. */
+    private void run(
+            EtcdClient quorate,
+            EtcdClient etcd,
+            OperationGenerator generator,
+            List<ApiOperation> operations) {
+        List<CompletableFuture<CanonicalResponse>> fromQuorate = new ArrayList<>();
+        List<CompletableFuture<CanonicalResponse>> fromEtcd = new ArrayList<>();
+        for (ApiOperation operation : operations) {
+            fromQuorate.add(CanonicalResponse.send(quorate, operation));
+            fromEtcd.add(CanonicalResponse.send(etcd, operation));
+        }
+        for (int i = 0; i < operations.size(); i++) {
+            ApiOperation operation = operations.get(i);
+            CanonicalResponse expected =
+                    CanonicalResponse.await(fromEtcd.get(i), "the real server", operation);
+            CanonicalResponse actual =
+                    CanonicalResponse.await(fromQuorate.get(i), "our server", operation);
+            remember(operation, expected);
+            if (!actual.equals(expected)) failOnMismatch(expected, actual);
+            generator.observe(operation, expected);
+            completed++;
+        }
+    }
+
+    /** The whole key space, now and at earlier revisions, and the hash over it. */
+    private void checkpoint(EtcdClient quorate, EtcdClient etcd, OperationGenerator generator) {
+        List<ApiOperation> reads = new ArrayList<>();
+        for (int i = 0; i < CHECKPOINT_READS; i++) {
+            long revision = i == 0 ? 0 : generator.hashableRevision();
+            ByteString zero = ByteString.copyFrom(new byte[] {0});
+            reads.add(
+                    new ApiOperation.Range(
+                            RangeRequest.newBuilder()
+                                    .setKey(zero)
+                                    .setRangeEnd(zero)
+                                    .setRevision(revision)
+                                    .build()));
+            reads.add(
+                    new ApiOperation.HashKv(
+                            HashKVRequest.newBuilder().setRevision(revision).build()));
+        }
+        int before = completed;
+        run(quorate, etcd, generator, reads);
+        completed = before;
+    }
+
+    private void remember(ApiOperation operation, CanonicalResponse response) {
+        String kind = operation.getClass().getSimpleName() + " " + response.code();
+        outcomeCounts.merge(kind, 1, Integer::sum);
+        recent.addLast(
+                "%s { %s }%n    -> %s"
+                        .formatted(
+                                operation.getClass().getSimpleName(),
+                                truncate(CanonicalResponse.print(operation.request())),
+                                truncate(response.toString())));
+        if (recent.size() > HISTORY_SIZE) recent.removeFirst();
+    }
+
+    private void failOnMismatch(CanonicalResponse expected, CanonicalResponse actual) {
+        fail(
+                "the last of these calls was answered otherwise; replay with -Dseed=%d%n%s%nexpected: %s%nactual:   %s"
+                        .formatted(
+                                seed,
+                                String.join(System.lineSeparator(), recent),
+                                truncate(expected.toString()),
+                                truncate(actual.toString())));
+    }
+
+    private static String truncate(String text) {
+        return text.length() < 4000 ? text : text.substring(0, 4000) + "…";
+    }
+
+    private void assertSameEvents(List<String> quorate, List<String> etcd) {
+        for (int i = 0; i < Math.min(quorate.size(), etcd.size()); i++) {
+            if (quorate.get(i).equals(etcd.get(i))) continue;
+            fail(
+                    "event %d differs; replay with -Dseed=%d%nexpected: %s%nactual:   %s"
+                            .formatted(i, seed, etcd.get(i), quorate.get(i)));
+        }
+        if (quorate.size() != etcd.size()) {
+            fail("%d events instead of %d, seed %d".formatted(quorate.size(), etcd.size(), seed));
+        }
+    }
+
+    /** Watches the whole key space from the first revision on. */
+    private static final class Watcher implements StreamObserver<WatchResponse> {
+        /** The key whose event is the last to wait for; no other call names it. */
+        static final ByteString LAST = ByteString.copyFromUtf8("the last key");
+
+        private final List<String> events = new ArrayList<>();
+        private final CompletableFuture<List<String>> result = new CompletableFuture<>();
+
+        void start(EtcdClient client) {
+            ByteString zero = ByteString.copyFrom(new byte[] {0});
+            client.watch
+                    .watch(this)
+                    .onNext(
+                            WatchRequest.newBuilder()
+                                    .setCreateRequest(
+                                            WatchCreateRequest.newBuilder()
+                                                    .setKey(zero)
+                                                    .setRangeEnd(zero)
+                                                    .setStartRevision(1))
+                                    .build());
+        }
+
+        List<String> events() throws Exception {
+            return result.get(60, TimeUnit.SECONDS);
+        }
+
+        @Override
+        public void onNext(WatchResponse response) {
+            if (response.getCanceled()) {
+                result.completeExceptionally(
+                        new AssertionError("canceled: " + CanonicalResponse.print(response)));
+            }
+            for (var event : response.getEventsList()) {
+                events.add(CanonicalResponse.print(event));
+                if (event.getKv().getKey().equals(LAST)) result.complete(events);
+            }
+        }
+
+        @Override
+        public void onError(Throwable cause) {
+            result.completeExceptionally(cause);
+        }
+
+        @Override
+        public void onCompleted() {
+            result.completeExceptionally(new AssertionError("the watch stream ended"));
+        }
+    }
+}

@@ -1,0 +1,115 @@
+package io.quorate.e2e.kv;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
+
+import io.quorate.api.proto.HashKVRequest;
+import io.quorate.e2e.framework.ApiOperation;
+import io.quorate.e2e.framework.CanonicalResponse;
+import io.quorate.e2e.framework.EtcdClient;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.OperationGenerator;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The same random calls to members that keep their data in different ways: the same answers, and at
+ * every checkpoint the same HashKV, now and at earlier revisions.
+ *
+ * <p>{@code -Dseed=N} replays a run, {@code -Dpair.operations=N} sets its length.
+ */
+public final class StorageComparison {
+    private static final int OPERATIONS = Integer.getInteger("pair.operations", 400);
+    private static final int CHECKPOINTS = 2;
+    private static final int HASHES = 5;
+
+    private final long seed = Long.getLong("seed", System.nanoTime());
+    private String referenceName;
+    private List<Exchange> expected;
+
+    public StorageComparison() {
+        System.out.println("storage pairs: -Dseed=" + seed + " -Dpair.operations=" + OPERATIONS);
+    }
+
+    /** A call and its answer. */
+    private record Exchange(
+            ApiOperation operation, CanonicalResponse response, boolean isCheckpoint) {}
+
+    /**
+     * Calls a member that was just started for the first time, and compares its answers with those
+     * of the first that was called.
+     *
+     * @param persistent whether it is killed and started again at each checkpoint
+     */
+    public void compare(String name, Member member, boolean persistent) {
+        List<Exchange> actual = run(member, persistent);
+        if (expected != null) {
+            compare(name, actual);
+            return;
+        }
+        referenceName = name;
+        expected = actual;
+        long hashes = expected.stream().filter(Exchange::isCheckpoint).count();
+        assertEquals(CHECKPOINTS * HASHES, hashes);
+        assertTrue(
+                expected.stream().filter(exchange -> exchange.response.ok()).count()
+                        > OPERATIONS / 2);
+    }
+
+    private List<Exchange> run(Member member, boolean persistent) {
+        OperationGenerator generator = new OperationGenerator(seed, true);
+        List<Exchange> exchanges = new ArrayList<>();
+        EtcdClient client = new EtcdClient(member);
+        try {
+            for (int checkpoint = 0; checkpoint < CHECKPOINTS; checkpoint++) {
+                for (int i = 0; i < OPERATIONS / CHECKPOINTS; i++) {
+                    exchanges.add(call(client, generator.next(), generator, false));
+                }
+                if (persistent) {
+                    client.close();
+                    member.kill();
+                    member.start();
+                    client = new EtcdClient(member);
+                }
+                for (int i = 0; i < HASHES; i++) {
+                    long revision = i == 0 ? 0 : generator.hashableRevision();
+                    HashKVRequest hash = HashKVRequest.newBuilder().setRevision(revision).build();
+                    exchanges.add(call(client, new ApiOperation.HashKv(hash), generator, true));
+                }
+            }
+            return exchanges;
+        } finally {
+            client.close();
+        }
+    }
+
+    private static Exchange call(
+            EtcdClient client,
+            ApiOperation operation,
+            OperationGenerator generator,
+            boolean isCheckpoint) {
+        CanonicalResponse response =
+                CanonicalResponse.await(
+                        CanonicalResponse.send(client, operation), "the member", operation);
+        generator.observe(operation, response);
+        return new Exchange(operation, response, isCheckpoint);
+    }
+
+    private void compare(String name, List<Exchange> actual) {
+        for (int i = 0; i < expected.size(); i++) {
+            if (expected.get(i).equals(actual.get(i))) continue;
+            fail(
+                    "call %d differs; replay with -Dseed=%d%n%s%n%s: %s%n%s: %s"
+                            .formatted(
+                                    i,
+                                    seed,
+                                    CanonicalResponse.print(actual.get(i).operation.request()),
+                                    referenceName,
+                                    expected.get(i).response,
+                                    name,
+                                    actual.get(i).response));
+        }
+    }
+}

@@ -1,0 +1,244 @@
+package io.quorate.e2e.migration;
+
+import static io.quorate.e2e.migration.MixedCluster.retry;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.Keys;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.AlarmRequest;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Certificates;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.EtcdctlRunner;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Members of a real etcd are replaced by ours, under load, and ours by etcd's again. The README
+ * names the properties for other releases of etcd and for longer runs.
+ */
+final class LiveMigrationIT {
+    private static final int PUTS_PER_STEP = Integer.getInteger("migration.puts", 10);
+    private static final boolean TLS = !Boolean.getBoolean("migration.plain");
+
+    /** Whether all three members are replaced, or one. */
+    private static final boolean REPLACE_ALL = Boolean.getBoolean("migration.all");
+
+    /** Whether changes of members wait until all have been connected for five seconds. */
+    private static final boolean STRICT = Boolean.getBoolean("migration.strict");
+
+    @RegisterExtension final Members processes = Members.perTest();
+
+    private final Path etcd = Binaries.etcd37();
+    private final boolean etcd35 =
+            Exec.run(List.of(etcd.toString(), "--version"), Map.of(), "")
+                    .stdout()
+                    .contains("etcd Version: 3.5.");
+    private final MixedCluster cluster =
+            new MixedCluster(processes, TLS ? "https" : "http", this::flags);
+    private Certificates certificates;
+    private MigrationLoad load;
+
+    @AfterEach
+    void closeClients() {
+        if (load != null) load.close();
+        cluster.close();
+    }
+
+    @Test
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    @Tag("PE-02")
+    @Tag("PE-03")
+    @Tag("PE-04")
+    @Tag("PE-05")
+    @Tag("PE-06")
+    @Tag("PE-08")
+    void migratesFromEtcdAndBackUnderLoad() throws Exception {
+        certificates = new Certificates(processes.newDirectory("keys"));
+        certificates.issueForJdk("peer");
+        cluster.bootstrap(etcd, etcd, etcd);
+        writePastLogRetention();
+        enableAuth();
+        load = new MigrationLoad(cluster.members());
+        verifyCluster("three of etcd");
+
+        if (REPLACE_ALL) {
+            replaceAllWith(Binaries.quorate());
+            replaceAllWith(etcd);
+        } else {
+            replace(cluster.members().getFirst(), Binaries.quorate(), this::verifyAsLeader);
+            replace(cluster.members().getLast(), etcd, this::verifyAsLeader);
+        }
+
+        load.stopAndVerify();
+    }
+
+    /** The first new member stays a follower, so that it forwards a promotion to the other kind. */
+    private void replaceAllWith(Path program) {
+        List<Member> old = cluster.members();
+        replace(old.get(0), program, newMember -> cluster.transferLeadership(old.get(2)));
+        replace(old.get(1), program, this::verifyAsLeader);
+        replace(old.get(2), program, newMember -> {});
+    }
+
+    private void replace(Member leaving, Path program, Consumer<Member> whenPromoted) {
+        List<Member> followers = new ArrayList<>(cluster.members());
+        followers.remove(cluster.leader());
+        Member newMember = cluster.join(program);
+        assertTrue(newMember.log().contains("receiving database snapshot"));
+        cluster.promote(newMember, followers.getLast());
+        load.useMembers(cluster.members().stream().filter(member -> member != leaving).toList());
+        whenPromoted.accept(newMember);
+        cluster.remove(leaving);
+        verifyCluster(newMember.name() + " for " + leaving.name());
+    }
+
+    /** Every member serves leases, and all have the same history before it is compacted. */
+    private void verifyCluster(String step) {
+        load.awaitProgress(PUTS_PER_STEP);
+        long revision = load.watchedRevision();
+        Map<String, Integer> hashes = new TreeMap<>();
+        for (Member member : cluster.members()) {
+            Client client = cluster.client(member);
+            assertTrue(retry(() -> client.leases().keepAliveOnce(load.lease())).getTTL() > 0);
+            assertEquals(
+                    1, retry(() -> client.leases().timeToLive(load.lease(), true)).getKeysCount());
+            hashes.put(member.name(), retry(() -> client.maintenance().hashKv(revision)).getHash());
+        }
+        assertEquals(1, Set.copyOf(hashes.values()).size(), step + ": " + hashes);
+        Member newest = cluster.members().getLast();
+        verifyPermissionsEnforced(newest);
+        Client client = cluster.client(newest);
+        retryUntilDoneOr(() -> client.kv().compact(revision, true), "has been compacted");
+        assertEquals(
+                List.of(),
+                retry(() -> client.maintenance().alarm(AlarmRequest.getDefaultInstance()))
+                        .getAlarmsList());
+        // A linearizable read lets each member apply the compaction before the next hash.
+        for (Member member : cluster.members()) {
+            retry(() -> cluster.client(member).kv().get("any"));
+        }
+        System.out.printf(
+                "%-20s led by %-9s %s%n", step, cluster.leader().name(), load.latencies());
+    }
+
+    /** The leader gets hashes from members of both kinds, and lets a lease run out for all. */
+    private void verifyAsLeader(Member newMember) {
+        cluster.transferLeadership(newMember);
+        String allPeersChecked = "\"number-of-peers-checked\":" + (cluster.members().size() - 1);
+        Client client = cluster.client(cluster.members().getFirst());
+        String key = MigrationLoad.PREFIX + "brief";
+        retry(() ->
+                client.kv()
+                        .put(
+                                PutRequest.newBuilder()
+                                        .setKey(Keys.of(key))
+                                        .setLease(client.leases().grant(1).getID())
+                                        .build()));
+        Cluster.await(
+                () -> retry(() -> client.kv().get(key)).isEmpty(), () -> ": the lease runs out");
+        Cluster.await(
+                () -> cluster.leader().log().contains(allPeersChecked),
+                () -> ": " + allPeersChecked);
+    }
+
+    private static void verifyPermissionsEnforced(Member member) {
+        try (Client user =
+                Client.connect(
+                        ClientConfig.of(member.endpoint())
+                                .withCredentials(MigrationLoad.USER, MixedCluster.PASSWORD))) {
+            retryUntilDoneOr(
+                    () -> fail("a put without the right: " + user.kv().put("other", "")),
+                    "permission denied");
+        }
+    }
+
+    /** Writes more entries than the members keep; etcd 3.5 always keeps 5000. */
+    private void writePastLogRetention() {
+        Client client = cluster.client(cluster.leader());
+        try (var writers = Executors.newFixedThreadPool(32)) {
+            for (int i = 0; i < (etcd35 ? 5500 : 800); i++) {
+                String key = MigrationLoad.PREFIX + "old/" + i % 300;
+                writers.execute(() -> retry(() -> client.kv().put(key, key)));
+            }
+        }
+    }
+
+    private void enableAuth() {
+        for (String name : List.of("root", MigrationLoad.USER)) {
+            etcdctl("role", "add", name);
+            etcdctl("user", "add", name + ":" + MixedCluster.PASSWORD);
+            etcdctl("user", "grant-role", name, name);
+        }
+        etcdctl(
+                "role",
+                "grant-permission",
+                MigrationLoad.USER,
+                "--prefix",
+                "readwrite",
+                MigrationLoad.PREFIX);
+        etcdctl("auth", "enable");
+        for (Member member : cluster.members()) {
+            retry(() -> cluster.client(member).kv().get("any"));
+        }
+    }
+
+    private void etcdctl(String... args) {
+        Exec.Result result =
+                new EtcdctlRunner("3.7", Binaries.etcdctl37())
+                        .run(cluster.leader(), "simple", List.of(args), "");
+        assertEquals(0, result.exitCode(), result::stderr);
+    }
+
+    /** Repeats a call until it succeeds or is refused with these words. */
+    private static void retryUntilDoneOr(Runnable call, String acceptedError) {
+        retry(() -> {
+            try {
+                call.run();
+            } catch (StatusRuntimeException e) {
+                if (!e.getMessage().contains(acceptedError)) throw e;
+            }
+            return acceptedError;
+        });
+    }
+
+    private List<String> flags(Path program) {
+        boolean isEtcd35 = etcd35 && program.equals(etcd);
+        List<String> flags = new ArrayList<>();
+        flags.add("--bcrypt-cost=4");
+        flags.add("--strict-reconfig-check=" + STRICT);
+        flags.add(isEtcd35 ? "--experimental-corrupt-check-time=1s" : "--corrupt-check-time=1s");
+        flags.add("--snapshot-count=200");
+        if (!isEtcd35) flags.add("--snapshot-catchup-entries=500");
+        if (TLS) {
+            flags.add("--peer-cert-file=" + certificates.certificate("peer"));
+            flags.add("--peer-key-file=" + certificates.key("peer"));
+            flags.add("--peer-trusted-ca-file=" + certificates.ca());
+            flags.add("--peer-client-cert-auth");
+        }
+        return flags;
+    }
+}

@@ -1,0 +1,221 @@
+package io.quorate.e2e.migration;
+
+import static io.quorate.e2e.migration.MixedCluster.retry;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.Keys;
+import io.quorate.api.client.LeaseKeepAlive;
+import io.quorate.api.client.Watch;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.Member;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+
+/**
+ * An application that goes on while its cluster is moved: it writes and reads back, watches, keeps
+ * a lease and takes turns at a lock. Its calls go round the members. All keys of the cluster lie
+ * under {@link #PREFIX}, so the watch must see every revision.
+ */
+final class MigrationLoad implements AutoCloseable {
+    static final String USER = "app";
+    static final String PREFIX = "app/";
+
+    private static final int WRITERS = Integer.getInteger("migration.writers", 2);
+    private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    private final Client client;
+    private final Watch watch;
+    private final LeaseKeepAlive lease;
+    private final List<Thread> workers = new ArrayList<>();
+    private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
+    private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();
+    private final Map<String, Long> watched = new ConcurrentHashMap<>();
+    private final BlockingQueue<Long> putNanos = new LinkedBlockingQueue<>();
+    private final AtomicLong keys = new AtomicLong();
+    private final AtomicLong failedPuts = new AtomicLong();
+    private final AtomicLong lockAcquisitions = new AtomicLong();
+    private final AtomicBoolean locked = new AtomicBoolean();
+    private volatile long watchedRevision;
+    private volatile boolean stopped;
+
+    MigrationLoad(List<Member> members) {
+        client =
+                Client.connect(
+                        ClientConfig.of(members.getFirst().endpoint())
+                                .withCredentials(USER, MixedCluster.PASSWORD));
+        useMembers(members);
+        lease = client.leases().keepAlive(retry(() -> client.leases().grant(60)).getID());
+        var leasedPut =
+                PutRequest.newBuilder().setKey(Keys.of(PREFIX + "kept")).setLease(lease.id());
+        watchedRevision = retry(() -> client.kv().put(leasedPut.build())).getHeader().getRevision();
+        watch =
+                client.watch(
+                        WatchCreateRequest.newBuilder()
+                                .setKey(Keys.of(PREFIX))
+                                .setRangeEnd(Keys.prefixEnd(Keys.of(PREFIX)))
+                                .setStartRevision(watchedRevision + 1)
+                                .build());
+        start(this::consumeWatch);
+        for (int i = 0; i < WRITERS; i++) repeat(this::write);
+        for (int i = 0; i < 2; i++) repeat(this::writeUnderLock);
+    }
+
+    void useMembers(List<Member> members) {
+        client.setEndpoints(members.stream().map(Member::endpoint).toList());
+    }
+
+    /** The lease that is kept alive, with one key. */
+    long lease() {
+        return lease.id();
+    }
+
+    /** The revision up to which history may be compacted. */
+    long watchedRevision() {
+        return watchedRevision;
+    }
+
+    /** Waits until so many more puts were watched, and the lock has changed hands. */
+    void awaitProgress(int puts) {
+        long target = watched.size() + puts;
+        long acquisitionsBefore = lockAcquisitions.get();
+        await(() -> watched.size() >= target && lockAcquisitions.get() > acquisitionsBefore);
+    }
+
+    /** How long the puts since the last call took; those that failed are among them. */
+    String latencies() {
+        List<Long> nanos = new ArrayList<>();
+        putNanos.drainTo(nanos);
+        if (nanos.isEmpty()) return "no puts";
+        Collections.sort(nanos);
+        return "%5d puts, %d failed, median %.1f ms, 99%% %.1f ms, longest %.1f ms"
+                .formatted(
+                        nanos.size(),
+                        failedPuts.getAndSet(0),
+                        nanos.get(nanos.size() / 2) / 1e6,
+                        nanos.get(nanos.size() * 99 / 100) / 1e6,
+                        nanos.getLast() / 1e6);
+    }
+
+    /** Ends the load; each put that was acknowledged must be stored, and must have been watched. */
+    void stopAndVerify() {
+        stopped = true;
+        await(() -> workers.stream().noneMatch(Thread::isAlive));
+        long last = Collections.max(acknowledged.values());
+        await(() -> watchedRevision >= last);
+        Map<String, Long> stored =
+                retry(() -> client.kv().prefix(PREFIX)).stream()
+                        .collect(
+                                Collectors.toMap(
+                                        kv -> kv.getKey().toStringUtf8(),
+                                        KeyValue::getModRevision));
+        acknowledged.forEach((key, revision) -> {
+            assertEquals(revision, stored.get(key), "the stored revision of " + key);
+            assertEquals(revision, watched.get(key), "the watched revision of " + key);
+        });
+        assertFalse(lease.completion().isDone(), () -> "the lease was lost: " + lease.completion());
+        System.out.printf(
+                "%d puts acknowledged, %d turns at the lock, watched up to revision %d%n",
+                acknowledged.size(), lockAcquisitions.get(), watchedRevision);
+    }
+
+    private void write() {
+        String key = PREFIX + "put/" + keys.incrementAndGet();
+        long start = System.nanoTime();
+        try {
+            acknowledged.put(key, client.kv().put(key, "v".repeat(256)).getHeader().getRevision());
+        } catch (StatusRuntimeException e) {
+            failedPuts.incrementAndGet();
+            System.out.println("put " + key + ": " + e.getMessage());
+            return;
+        } finally {
+            putNanos.add(System.nanoTime() - start);
+        }
+        assertTrue(retry(() -> client.kv().get(key)).isPresent(), "a stale read of " + key);
+    }
+
+    /**
+     * Each turn has a lease of its own, so that a call which is carried out late harms no other.
+     */
+    private void writeUnderLock() {
+        long id = retry(() -> client.leases().grant(600)).getID();
+        try {
+            client.locks().lock(Keys.of(PREFIX + "lock"), id);
+            assertFalse(locked.getAndSet(true), "two hold the lock");
+            write();
+            locked.set(false);
+            lockAcquisitions.incrementAndGet();
+        } catch (StatusRuntimeException e) {
+            System.out.println("lock: " + e.getMessage());
+        }
+        retry(() -> {
+            if (client.leases().timeToLive(id, false).getTTL() >= 0) client.leases().revoke(id);
+            return id;
+        });
+    }
+
+    private void consumeWatch() {
+        for (var response = watch.next(); response.isPresent(); response = watch.next()) {
+            for (var event : response.get().getEventsList()) {
+                KeyValue kv = event.getKv();
+                assertEquals(
+                        watchedRevision + 1, kv.getModRevision(), "the next revision of the watch");
+                String key = kv.getKey().toStringUtf8();
+                if (key.startsWith(PREFIX + "put/")) watched.put(key, kv.getModRevision());
+                watchedRevision = kv.getModRevision();
+            }
+        }
+    }
+
+    private void await(BooleanSupplier condition) {
+        Cluster.await(
+                () -> !failures.isEmpty() || condition.getAsBoolean(),
+                () -> ": the load stands still");
+        if (!failures.isEmpty()) throw new AssertionError(failures.peek());
+    }
+
+    private void repeat(Runnable step) {
+        workers.add(
+                start(() -> {
+                    while (!stopped) {
+                        step.run();
+                        LockSupport.parkNanos(INTERVAL_NANOS);
+                    }
+                }));
+    }
+
+    private Thread start(Runnable task) {
+        return Thread.ofVirtual()
+                .uncaughtExceptionHandler((thread, failure) -> failures.add(failure))
+                .start(task);
+    }
+
+    @Override
+    public void close() {
+        stopped = true;
+        watch.close();
+        client.close();
+    }
+}

@@ -1,0 +1,286 @@
+package io.quorate.e2e.migration;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.proto.AlarmRequest;
+import io.quorate.api.proto.HashKVResponse;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.FaultInjectingCluster;
+import io.quorate.e2e.framework.FaultInjectingCluster.Node;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
+
+/**
+ * Members of etcd and of ours as one cluster under random requests. In each round one is killed,
+ * paused or cut off while requests are under way; afterwards all must hold the same.
+ *
+ * <p>{@code -Dmixed.seconds=N} adds random rounds for so long, {@code -Dreal.etcd=FILE} takes
+ * another release, {@code -Dseed=N} draws the same faults and requests again.
+ */
+final class MixedClusterSoakIT {
+    private static final long SEED = Long.getLong("seed", System.nanoTime());
+    private static final int SECONDS = Integer.getInteger("mixed.seconds", 0);
+    private static final int REQUESTS = Integer.getInteger("mixed.requests", 400);
+
+    private enum Fault {
+        KILL,
+        PAUSE,
+        PARTITION
+    }
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private final Random random = new Random(SEED);
+    private final Map<Node, MixedLoad> loads = new LinkedHashMap<>();
+    private FaultInjectingCluster cluster;
+    private int rounds;
+
+    @AfterEach
+    void close() {
+        loads.values().forEach(MixedLoad::close);
+        if (cluster != null) cluster.close();
+    }
+
+    @Test
+    void membersConvergeAfterEveryFault() {
+        System.out.println("MixedLifeTest: -Dseed=" + SEED);
+        bootstrap();
+        long start = System.nanoTime();
+        Node etcdNode = cluster.nodes().get(0);
+        Node quorateNode = cluster.nodes().get(1);
+
+        assertCatchesUpBySnapshot(quorateNode, etcdNode);
+        assertCatchesUpBySnapshot(etcdNode, quorateNode);
+        round(Fault.PARTITION, quorateNode);
+        round(Fault.PAUSE, etcdNode);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
+        while (System.nanoTime() - deadline < 0) {
+            transferLeadership(pick(cluster.nodes()));
+            round(pick(List.of(Fault.values())), pick(cluster.nodes()));
+        }
+
+        assertMigrationCheckReportsOnlyAlarm(etcdNode);
+        long succeeded = loads.values().stream().mapToLong(MixedLoad::succeeded).sum();
+        long rejected = loads.values().stream().mapToLong(MixedLoad::rejected).sum();
+        System.out.printf(
+                "MixedLifeTest: %d faults in %d s, %d requests done and %d refused%n",
+                rounds,
+                TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start),
+                succeeded,
+                rejected);
+        assertTrue(succeeded > REQUESTS / 2, "nearly all requests were refused");
+    }
+
+    /** Two are of etcd with an even seed, two are ours with an odd one. */
+    private void bootstrap() {
+        Path etcd = Binaries.etcd37();
+        cluster =
+                FaultInjectingCluster.mixed(
+                        members,
+                        List.of(
+                                etcd,
+                                Binaries.quorate(),
+                                SEED % 2 == 0 ? etcd : Binaries.quorate()),
+                        "--snapshot-count=10",
+                        "--bcrypt-cost=4");
+        try (Client client = cluster.client()) {
+            MixedLoad.enableAuth(client);
+        }
+        for (Node node : cluster.nodes()) {
+            loads.put(node, new MixedLoad(node.endpoint(), random.nextLong()));
+        }
+        eventually(() ->
+                loads.values().stream().allMatch(load -> load.root.auth().status().getEnabled()));
+    }
+
+    /** One round does it, unless the lead moves meanwhile. */
+    private void assertCatchesUpBySnapshot(Node victim, Node leader) {
+        String from = Long.toHexString(id(leader));
+        Pattern received = Pattern.compile("received (and saved )?database snapshot.*" + from);
+        for (int attempt = 0; attempt < 10; attempt++) {
+            transferLeadership(leader);
+            round(Fault.KILL, victim);
+            if (received.matcher(victim.process().log()).find()) return;
+        }
+        throw new AssertionError(victim.name + " got no snapshot from " + leader.name);
+    }
+
+    private void round(Fault fault, Node victim) {
+        rounds++;
+        var responses = new AtomicLong();
+        var stopped = new AtomicBoolean();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            List<CompletableFuture<Void>> clients =
+                    loads.values().stream()
+                            .map(load ->
+                                    CompletableFuture.runAsync(
+                                            () -> {
+                                                while (!stopped.get()) {
+                                                    if (load.step()) responses.incrementAndGet();
+                                                }
+                                            },
+                                            threads))
+                            .toList();
+            try {
+                await(responses, REQUESTS / 4);
+                Runnable heal = inject(fault, victim);
+                await(responses, REQUESTS);
+                heal.run();
+                await(responses, REQUESTS / 4);
+            } finally {
+                stopped.set(true);
+            }
+            clients.forEach(CompletableFuture::join);
+        }
+        assertConverged(fault + " of " + victim.name);
+    }
+
+    /** Returns what ends the fault. */
+    private Runnable inject(Fault fault, Node victim) {
+        return switch (fault) {
+            case KILL -> {
+                victim.kill();
+                yield victim::start;
+            }
+            case PAUSE -> {
+                victim.pause();
+                yield victim::resume;
+            }
+            case PARTITION -> {
+                cluster.isolate(victim);
+                yield cluster::heal;
+            }
+        };
+    }
+
+    private void await(AtomicLong responses, int count) {
+        long target = responses.get() + count;
+        // A slow machine may take as long as it likes, so long as answers come.
+        while (responses.get() < target) {
+            long before = responses.get();
+            Cluster.await(() -> responses.get() > before, () -> ": no progress in round " + rounds);
+        }
+    }
+
+    /** A lease may end between two answers, so they are asked again. A true difference stays. */
+    private void assertConverged(String fault) {
+        Map<String, String> states = new TreeMap<>();
+        Cluster.await(
+                () ->
+                        test(() -> {
+                            states.clear();
+                            loads.forEach((node, load) -> states.put(node.name, stateOf(load)));
+                            return Set.copyOf(states.values()).size() == 1;
+                        }),
+                () -> ": seed %d, round %d, after %s: %s".formatted(SEED, rounds, fault, states));
+    }
+
+    private static String stateOf(MixedLoad load) {
+        // This goes through the log, so the member has caught up afterwards.
+        long authRevision = load.root.auth().status().getAuthRevision();
+        HashKVResponse keys = load.root.maintenance().hashKv(0);
+        return "hash %d of %d..%d, leases %s, auth %d %s %s, alarms %s, members %s%n"
+                .formatted(
+                        keys.getHash(),
+                        keys.getCompactRevision(),
+                        keys.getHeader().getRevision(),
+                        load.root.leases().list().getLeasesList().stream()
+                                .map(lease -> lease.getID())
+                                .sorted()
+                                .toList(),
+                        authRevision,
+                        load.users(),
+                        load.permissions(),
+                        load.alarm(AlarmRequest.AlarmAction.GET),
+                        load.root.cluster().list(false).getMembersList());
+    }
+
+    private void assertMigrationCheckReportsOnlyAlarm(Node node) {
+        eventually(() -> {
+            loads.get(node).alarm(AlarmRequest.AlarmAction.DEACTIVATE);
+            Exec.Result clean = checkMigration(node);
+            return clean.exitCode() == 0
+                    && clean.stdout().contains("all members have the same keys");
+        });
+        eventually(() -> !loads.get(node).alarm(AlarmRequest.AlarmAction.ACTIVATE).isEmpty());
+        Exec.Result alarmed = checkMigration(node);
+        assertEquals(1, alarmed.exitCode(), alarmed::toString);
+        assertTrue(alarmed.stdout().contains("NOSPACE is raised"), alarmed::toString);
+    }
+
+    private static Exec.Result checkMigration(Node node) {
+        return Exec.run(
+                List.of(
+                        Binaries.quorateEtcdctl().toString(),
+                        "--endpoints=" + node.endpoint(),
+                        "--user=root:root",
+                        "--command-timeout=30s",
+                        "--dial-timeout=30s",
+                        "check",
+                        "migration"),
+                Map.of(),
+                "");
+    }
+
+    private void transferLeadership(Node transferee) {
+        long id = id(transferee);
+        // Only the leader takes the request.
+        eventually(() ->
+                loads.values().stream()
+                        .anyMatch(load ->
+                                test(() -> load.root.maintenance().moveLeader(id) != null)));
+    }
+
+    private long id(Node node) {
+        var id = new AtomicLong();
+        eventually(() -> {
+            id.set(loads.get(node).root.maintenance().status().getHeader().getMemberId());
+            return true;
+        });
+        return id.get();
+    }
+
+    private void eventually(BooleanSupplier condition) {
+        Cluster.await(() -> test(condition), () -> ": seed " + SEED + ", round " + rounds);
+    }
+
+    private boolean test(BooleanSupplier condition) {
+        for (Node node : cluster.nodes()) {
+            assertTrue(
+                    node.isAlive(), () -> node.name + " has ended" + node.process().diagnostics());
+        }
+        try {
+            return condition.getAsBoolean();
+        } catch (StatusRuntimeException transientFailure) {
+            return false;
+        }
+    }
+
+    private <T> T pick(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+}

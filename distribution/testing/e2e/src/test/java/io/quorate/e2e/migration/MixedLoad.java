@@ -1,0 +1,250 @@
+package io.quorate.e2e.migration;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.RetryPolicy;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.proto.AlarmMember;
+import io.quorate.api.proto.AlarmRequest;
+import io.quorate.api.proto.AlarmType;
+import io.quorate.api.proto.AuthEnableRequest;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthRoleAddRequest;
+import io.quorate.api.proto.AuthRoleGetRequest;
+import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
+import io.quorate.api.proto.AuthRoleRevokePermissionRequest;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.AuthUserDeleteRequest;
+import io.quorate.api.proto.AuthUserGrantRoleRequest;
+import io.quorate.api.proto.AuthUserListRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.ResponseHeader;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.auth.Permission;
+import io.quorate.e2e.framework.ApiOperation;
+import io.quorate.e2e.framework.CanonicalResponse;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.OperationGenerator;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Random requests of all kinds that reach the log, at one member: as root, and as a user whose
+ * rights change all the time. Many are refused, which all members must do alike. One thread at a
+ * time.
+ */
+final class MixedLoad implements AutoCloseable {
+    static final String ROOT = "root";
+
+    /** The name of the other user, of its role, and its password. */
+    static final String USER = "app";
+
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
+    private static final Set<Status.Code> OUTCOME_UNKNOWN =
+            Set.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED);
+
+    final Client root;
+    private final Client user;
+    private final Random random;
+    private final OperationGenerator operations;
+    private long succeeded;
+    private long rejected;
+
+    MixedLoad(String endpoint, long seed) {
+        ClientConfig config =
+                ClientConfig.of(endpoint).withTimeouts(REQUEST_TIMEOUT, REQUEST_TIMEOUT);
+        root = Client.connect(config.withCredentials(ROOT, ROOT));
+        user = Client.connect(config.withCredentials(USER, USER));
+        random = new Random(seed);
+        operations = new OperationGenerator(random.nextLong(), true);
+    }
+
+    /** Makes the two users, and turns auth on. */
+    static void enableAuth(Client client) {
+        for (String name : List.of(ROOT, USER)) {
+            ensure(
+                    client,
+                    AuthGrpc.getUserAddMethod(),
+                    AuthUserAddRequest.newBuilder().setName(name).setPassword(name).build());
+            ensure(
+                    client,
+                    AuthGrpc.getRoleAddMethod(),
+                    AuthRoleAddRequest.newBuilder().setName(name).build());
+            ensure(
+                    client,
+                    AuthGrpc.getUserGrantRoleMethod(),
+                    AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build());
+        }
+        ensure(client, AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
+    }
+
+    /** Asks until there is an answer. A refusal says that an unanswered attempt did it. */
+    private static <Q> void ensure(Client client, MethodDescriptor<Q, ?> method, Q request) {
+        Cluster.await(
+                () -> {
+                    try {
+                        client.call(method, request, RetryPolicy.NON_IDEMPOTENT);
+                        return true;
+                    } catch (StatusRuntimeException e) {
+                        return !OUTCOME_UNKNOWN.contains(e.getStatus().getCode());
+                    }
+                },
+                method::getFullMethodName);
+    }
+
+    long succeeded() {
+        return succeeded;
+    }
+
+    long rejected() {
+        return rejected;
+    }
+
+    /** Sends one request; false when the member gave no verdict. */
+    boolean step() {
+        try {
+            if (random.nextInt(12) == 0) administer();
+            else write(random.nextInt(4) == 0 ? user : root);
+            succeeded++;
+        } catch (StatusRuntimeException e) {
+            if (OUTCOME_UNKNOWN.contains(e.getStatus().getCode())) return false;
+            rejected++;
+        }
+        return true;
+    }
+
+    private void write(Client client) {
+        ApiOperation next =
+                Stream.generate(operations::next)
+                        .filter(operation -> !operation.isReadOnly())
+                        .findFirst()
+                        .orElseThrow();
+        // Transactions are root's and read the present: etcd before 3.7 wants reads that succeed.
+        Message response =
+                switch (next) {
+                    case ApiOperation.Put(var put) -> client.kv().put(put);
+                    case ApiOperation.Delete(var delete) -> client.kv().delete(delete);
+                    case ApiOperation.Txn(var txn) -> root.kv().txn(withoutReadRevisions(txn));
+                    case ApiOperation.Compact(var to) ->
+                            root.kv().compact(Math.max(1, to.getRevision()), false);
+                    case ApiOperation.Grant(var grant) ->
+                            client.leases()
+                                    .grant(
+                                            random.nextBoolean() ? 1 : grant.getTTL(),
+                                            grant.getID());
+                    case ApiOperation.Revoke(var revoke) -> client.leases().revoke(revoke.getID());
+                    default -> throw new AssertionError("a read: " + next);
+                };
+        var header =
+                (ResponseHeader)
+                        response.getField(
+                                response.getDescriptorForType().findFieldByName("header"));
+        operations.observe(
+                next, new CanonicalResponse("OK", "header { revision: " + header.getRevision()));
+    }
+
+    private static TxnRequest withoutReadRevisions(TxnRequest txn) {
+        TxnRequest.Builder builder = txn.toBuilder();
+        Stream.concat(
+                        builder.getSuccessBuilderList().stream(),
+                        builder.getFailureBuilderList().stream())
+                .filter(RequestOp.Builder::hasRequestRange)
+                .forEach(op -> op.getRequestRangeBuilder().clearRevision());
+        return builder.build();
+    }
+
+    private void administer() {
+        ByteString key = ByteString.copyFromUtf8(random.nextBoolean() ? "\0" : "a");
+        ByteString end = ByteString.copyFromUtf8(random.nextBoolean() ? "\0" : "b");
+        String guest = "guest" + random.nextInt(3);
+        switch (random.nextInt(8)) {
+            case 0, 1 -> grant(key, end);
+            case 2 ->
+                    call(
+                            AuthGrpc.getRoleRevokePermissionMethod(),
+                            AuthRoleRevokePermissionRequest.newBuilder()
+                                    .setRole(USER)
+                                    .setKey(key)
+                                    .setRangeEnd(end)
+                                    .build());
+            case 3 ->
+                    call(
+                            AuthGrpc.getUserAddMethod(),
+                            AuthUserAddRequest.newBuilder()
+                                    .setName(guest)
+                                    .setPassword(guest)
+                                    .build());
+            case 4 ->
+                    call(
+                            AuthGrpc.getUserDeleteMethod(),
+                            AuthUserDeleteRequest.newBuilder().setName(guest).build());
+            case 5 -> alarm(AlarmRequest.AlarmAction.GET);
+            default ->
+                    alarm(
+                            random.nextInt(12) == 0
+                                    ? AlarmRequest.AlarmAction.ACTIVATE
+                                    : AlarmRequest.AlarmAction.DEACTIVATE);
+        }
+    }
+
+    /**
+     * The role stays small: docs/operations/migrate-from-etcd.md has what happens to one of 13
+     * permissions.
+     */
+    private void grant(ByteString key, ByteString end) {
+        if (permissions().size() > 4) return;
+        var permission =
+                Permission.newBuilder()
+                        .setKey(key)
+                        .setRangeEnd(end)
+                        .setPermTypeValue(random.nextInt(3));
+        call(
+                AuthGrpc.getRoleGrantPermissionMethod(),
+                AuthRoleGrantPermissionRequest.newBuilder()
+                        .setName(USER)
+                        .setPerm(permission)
+                        .build());
+    }
+
+    List<Permission> permissions() {
+        return call(
+                        AuthGrpc.getRoleGetMethod(),
+                        AuthRoleGetRequest.newBuilder().setRole(USER).build())
+                .getPermList();
+    }
+
+    List<String> users() {
+        return call(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())
+                .getUsersList();
+    }
+
+    List<AlarmMember> alarm(AlarmRequest.AlarmAction action) {
+        return root.maintenance()
+                .alarm(
+                        AlarmRequest.newBuilder()
+                                .setAction(action)
+                                .setMemberID(1)
+                                .setAlarm(AlarmType.NOSPACE)
+                                .build())
+                .getAlarmsList();
+    }
+
+    private <Q, S> S call(MethodDescriptor<Q, S> method, Q request) {
+        return root.call(method, request, RetryPolicy.NON_IDEMPOTENT);
+    }
+
+    @Override
+    public void close() {
+        root.close();
+        user.close();
+    }
+}

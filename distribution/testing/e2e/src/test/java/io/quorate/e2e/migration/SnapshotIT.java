@@ -1,0 +1,446 @@
+package io.quorate.e2e.migration;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.EtcdClient;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Snapshots between our server and a real etcd, with either's tools. */
+@Timeout(900)
+class SnapshotIT {
+    private static final Map<String, String> ENVIRONMENT =
+            Map.of("JAVA_HOME", System.getProperty("java.home"), "QUORATE_JAVA_OPTS", "-Xmx256m");
+    private static final Pattern HASH = Pattern.compile("\"hash\":(\\d+)");
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    /** Ours saves; both tools tell the same of the file; theirs restores, the real etcd serves. */
+    @Test
+    @Tag("MA-14")
+    @Tag("MA-17")
+    @Tag("UT-02")
+    @Tag("UT-07")
+    void etcdRestoresQuorateSnapshot() throws IOException {
+        Member quorate = members.start("ours", Binaries.quorate());
+        fill(quorate);
+        Path file = members.newDirectory("files").resolve("ours.db");
+        save(quorate, file);
+        String hash = hash(quorate);
+        String keys = etcdctl(quorate, "get", "", "--prefix");
+        quorate.stop();
+
+        for (String format : List.of("simple", "table", "json", "fields")) {
+            assertEquals(
+                    etcdutl(
+                            Binaries.etcdutl37(),
+                            "snapshot",
+                            "status",
+                            file.toString(),
+                            "-w",
+                            format),
+                    etcdutl(
+                            Binaries.quorateEtcdutl(),
+                            "snapshot",
+                            "status",
+                            file.toString(),
+                            "-w",
+                            format));
+        }
+        Member etcd = members.create("real", Binaries.etcd37());
+        restore(Binaries.etcdutl37(), file, etcd);
+        etcd.start();
+        assertEquals(hash, hash(etcd));
+        assertEquals(keys, etcdctl(etcd, "get", "", "--prefix"));
+        etcdctl(etcd, "put", "after", "restore");
+        etcd.stop();
+
+        // The real hashkv opens the file for writing, so it comes last.
+        assertEquals(
+                etcdutl(Binaries.quorateEtcdutl(), "hashkv", file.toString(), "-w", "json"),
+                etcdutl(Binaries.etcdutl37(), "hashkv", file.toString(), "-w", "json"));
+    }
+
+    /** The real etcd saves; ours restores and serves, and again after it was killed. */
+    @Test
+    @Tag("UT-03")
+    @Tag("UT-04")
+    void quorateRestoresEtcdSnapshot() throws IOException {
+        Member etcd = members.start("real", Binaries.etcd37());
+        fill(etcd);
+        Path file = members.newDirectory("files").resolve("real.db");
+        save(etcd, file);
+        String hash = hash(etcd);
+        String keys = etcdctl(etcd, "get", "", "--prefix");
+        etcd.stop();
+
+        Member quorate = members.create("ours", Binaries.quorate());
+        restore(Binaries.quorateEtcdutl(), file, quorate);
+        assertTrue(
+                etcdutl(
+                                Binaries.quorateEtcdutl(),
+                                "hashkv",
+                                quorate.dataDir().toString(),
+                                "-w",
+                                "json")
+                        .contains(hash));
+        quorate.start();
+        assertEquals(hash, hash(quorate));
+        assertEquals(keys, etcdctl(quorate, "get", "", "--prefix"));
+        etcdctl(quorate, "put", "after", "restore");
+        quorate.kill();
+        quorate.start();
+        assertEquals("after\nrestore\n", etcdctl(quorate, "get", "after"));
+        quorate.stop();
+        etcdutl(Binaries.quorateEtcdutl(), "defrag", "--data-dir", quorate.dataDir().toString());
+        quorate.start();
+        assertEquals("after\nrestore\n", etcdctl(quorate, "get", "after"));
+    }
+
+    /** The file of a stopped etcd, which has no digest. */
+    @Test
+    @Tag("UT-13")
+    @Tag("SD-40")
+    void databaseFileOfStoppedEtcdRestoresWithSkipHashCheck() {
+        Member etcd = members.start("real", Binaries.etcd37());
+        fill(etcd);
+        String hash = hash(etcd);
+        etcd.stop();
+        Path file = etcd.dataDir().resolve("member/snap/db");
+        Member quorate = members.create("ours", Binaries.quorate());
+
+        Exec.Result rejected = tryRestore(Binaries.quorateEtcdutl(), file, quorate);
+        assertEquals(1, rejected.exitCode());
+        assertTrue(
+                rejected.stderr()
+                        .contains("Error: snapshot missing hash but --skip-hash-check=false"),
+                rejected.stderr());
+        assertFalse(Files.exists(quorate.dataDir()));
+
+        restore(Binaries.quorateEtcdutl(), file, quorate, "--skip-hash-check");
+        quorate.start();
+        assertEquals(hash, hash(quorate));
+    }
+
+    @Test
+    @Tag("UT-05")
+    void bumpRevisionMatchesEtcd() {
+        Member source = members.start("source", Binaries.quorate());
+        fill(source);
+        Path file = source.dataDir().resolveSibling("bump.db");
+        save(source, file);
+        source.stop();
+        List<String> hashes = new ArrayList<>();
+        List<String> responses = new ArrayList<>();
+        Member quorate = members.create("ours", Binaries.quorate());
+        restore(
+                Binaries.quorateEtcdutl(),
+                file,
+                quorate,
+                "--bump-revision",
+                "1000",
+                "--mark-compacted");
+        Member etcd = members.create("real", Binaries.etcd37());
+        restore(Binaries.etcdutl37(), file, etcd, "--bump-revision", "1000", "--mark-compacted");
+        for (Member member : List.of(quorate, etcd)) {
+            member.start();
+            hashes.add(hash(member));
+            etcdctl(member, "put", "after", "bump");
+            responses.add(
+                    etcdctl(member, "get", "after", "-w", "fields").replaceAll(".*ID.*\n", ""));
+            member.stop();
+        }
+        assertEquals(hashes.get(1), hashes.get(0));
+        assertEquals(responses.get(1), responses.get(0));
+    }
+
+    @Test
+    @Tag("UT-04")
+    void corruptSnapshotIsRejectedWithoutCreatingDataDirectory() throws IOException {
+        Member source = members.start("source", Binaries.quorate());
+        fill(source);
+        Path file = source.dataDir().resolveSibling("damaged.db");
+        save(source, file);
+        source.stop();
+        byte[] original = Files.readAllBytes(file);
+        Member quorate = members.create("ours", Binaries.quorate());
+
+        byte[] flipped = original.clone();
+        flipped[original.length / 2] ^= 1;
+        assertRestoreFails(quorate, Files.write(file, flipped), "Error: expected sha256 [");
+        assertRestoreFails(
+                quorate,
+                Files.write(file, Arrays.copyOf(original, original.length / 2)),
+                "is truncated");
+        assertRestoreFails(quorate, Files.write(file, new byte[100_000]), "is not a bbolt file");
+    }
+
+    private void assertRestoreFails(Member member, Path file, String expected) {
+        Exec.Result result = tryRestore(Binaries.quorateEtcdutl(), file, member);
+        assertEquals(1, result.exitCode());
+        assertTrue(result.stderr().contains(expected), result.stderr());
+        assertTrue(result.stderr().contains(file.toString()), result.stderr());
+        assertFalse(Files.exists(member.dataDir()));
+    }
+
+    /** Command lines that need no data: exit codes and output as of the real tool. */
+    @Test
+    @Tag("UT-01")
+    @Tag("UT-06")
+    @Tag("UT-08")
+    @Tag("UT-09")
+    void helpAndUsageErrorsMatchEtcdutl() {
+        for (String line :
+                List.of(
+                        "",
+                        "help",
+                        "--help",
+                        "snapshot",
+                        "help snapshot",
+                        "snapshot status",
+                        "snapshot status nofile",
+                        "snapshot status --help",
+                        "snapshot bogus",
+                        "bogus",
+                        "--bogus",
+                        "defrag",
+                        "defrag --help",
+                        "hashkv",
+                        "hashkv nofile",
+                        "hashkv nofile -w bad",
+                        "hashkv --help",
+                        "migrate",
+                        "migrate --help",
+                        "migrate --data-dir x --target-version 3",
+                        "migrate --data-dir x --target-version 3.4",
+                        "completion",
+                        "completion tcsh",
+                        "completion --help",
+                        "version --help",
+                        "snapshot restore",
+                        "snapshot restore a --bump-revision 5",
+                        "snapshot restore a --mark-compacted")) {
+            List<String> args = line.isEmpty() ? List.of() : List.of(line.split(" "));
+            Exec.Result etcd = withoutExtensions(run(Binaries.etcdutl37(), args));
+            Exec.Result quorate = withoutExtensions(run(Binaries.quorateEtcdutl(), args));
+            assertEquals(etcd, quorate, "etcdutl " + line);
+        }
+    }
+
+    /**
+     * Ours has the backup of etcd 3.5 still, and its migrate can do more; the other flags stand in
+     * columns as wide as the longest needs.
+     */
+    private static Exec.Result withoutExtensions(Exec.Result result) {
+        return new Exec.Result(
+                result.exitCode(),
+                withoutExtensions(result.stdout()),
+                withoutExtensions(result.stderr()));
+    }
+
+    private static String withoutExtensions(String help) {
+        String flags = "into|no-ttl|plugins-dir|storage-\\w+|transformer|v2-keys|wal-dir";
+        return help.replaceAll("(?m)^ +(backup|--(" + flags + ")) .*\n", "")
+                .replaceAll("(?m)^( +(-\\w, )?--\\S+( \\S+)?) {2,}", "$1   ");
+    }
+
+    /** As large as {@code -Dsnapshot.megabytes} says, through 256 MiB of heap; prints MB/s. */
+    @Test
+    @Timeout(7200)
+    @Tag("MA-14")
+    void largeSnapshotRoundTripsWithSmallHeap() throws IOException {
+        int megabytes = Integer.getInteger("snapshot.megabytes", 24);
+        Member quorate =
+                members.create("ours", Binaries.quorate(), "--quota-backend-bytes", "8589934592")
+                        .withEnv("QUORATE_JAVA_OPTS", "-Xmx256m");
+        quorate.start();
+        try (EtcdClient client = new EtcdClient(quorate)) {
+            fill(client, megabytes);
+        }
+        Path directory = members.newDirectory("files");
+        Path file = directory.resolve("large.db");
+        timed("ours: save", file, () -> save(quorate, file));
+        String hash = hash(quorate);
+        String keys = keyCount(quorate);
+        assertEquals(megabytes * 16, Integer.parseInt(keys));
+        timed(
+                "ours: status",
+                file,
+                () ->
+                        assertEquals(
+                                etcdutl(
+                                        Binaries.etcdutl37(),
+                                        "snapshot",
+                                        "status",
+                                        file.toString()),
+                                etcdutl(
+                                        Binaries.quorateEtcdutl(),
+                                        "snapshot",
+                                        "status",
+                                        file.toString())));
+        quorate.stop();
+
+        Member etcd =
+                members.create("real", Binaries.etcd37(), "--quota-backend-bytes", "8589934592");
+        timed("real: restore", file, () -> restore(Binaries.etcdutl37(), file, etcd));
+        etcd.start();
+        assertEquals(hash, hash(etcd));
+        assertEquals(keys, keyCount(etcd));
+        Path etcdSnapshot = directory.resolve("back.db");
+        timed("real: save", file, () -> save(etcd, etcdSnapshot));
+        etcd.stop();
+
+        Member restored =
+                members.create("again", Binaries.quorate(), "--quota-backend-bytes", "8589934592")
+                        .withEnv("QUORATE_JAVA_OPTS", "-Xmx256m");
+        timed(
+                "ours: restore",
+                etcdSnapshot,
+                () -> restore(Binaries.quorateEtcdutl(), etcdSnapshot, restored));
+        restored.start();
+        assertEquals(hash, hash(restored));
+        assertEquals(keys, keyCount(restored));
+    }
+
+    /** How many keys there are. */
+    private static String keyCount(Member member) {
+        String count = etcdctl(member, "get", "", "--prefix", "--count-only", "-w", "fields");
+        return count.lines()
+                .filter(line -> line.startsWith("\"Count\" : "))
+                .map(line -> line.substring("\"Count\" : ".length()))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError(count));
+    }
+
+    /** By several writers at once; one whose request times out on a slow machine tries again. */
+    private static void fill(EtcdClient client, int megabytes) {
+        int writers = 8;
+        List<Thread> threads = new ArrayList<>();
+        for (int i = 0; i < writers; i++) {
+            int writer = i;
+            threads.add(Thread.ofVirtual().start(() -> fill(client, megabytes, writer, writers)));
+        }
+        try {
+            for (Thread thread : threads) thread.join();
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static void fill(EtcdClient client, int megabytes, int writer, int writers) {
+        Random random = new Random(writer);
+        byte[] value = new byte[64 << 10];
+        for (int i = writer; i < megabytes * 16; i += writers) {
+            random.nextBytes(value);
+            PutRequest put =
+                    PutRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("large/%08d".formatted(i)))
+                            .setValue(ByteString.copyFrom(value))
+                            .build();
+            boolean done = false;
+            while (!done) done = put(client, put);
+        }
+    }
+
+    private static boolean put(EtcdClient client, PutRequest put) {
+        try {
+            return client.kvBlocking.put(put).hasHeader();
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) throw e;
+            return false;
+        }
+    }
+
+    private static void timed(String label, Path file, Runnable task) {
+        long start = System.nanoTime();
+        task.run();
+        double seconds = (System.nanoTime() - start) / 1e9;
+        double megabytes = file.toFile().length() / 1e6;
+        System.out.printf(
+                "%s: %.1f MB in %.1f s, %.0f MB/s%n",
+                label, megabytes, seconds, megabytes / seconds);
+    }
+
+    /** Keys, versions, deletions, a transaction, a compaction. */
+    private static void fill(Member member) {
+        for (int i = 0; i < 60; i++) etcdctl(member, "put", "key" + i % 40, "value" + i);
+        etcdctl(member, "del", "key7");
+        etcdctl(member, "put", "empty", "");
+        etcdctl(member, "compaction", "30", "--physical");
+        etcdctl(member, "del", "key8");
+    }
+
+    private static void save(Member member, Path file) {
+        etcdctl(member, "snapshot", "save", file.toString());
+    }
+
+    private static String hash(Member member) {
+        Matcher hash = HASH.matcher(etcdctl(member, "endpoint", "hashkv", "-w", "json"));
+        assertTrue(hash.find());
+        return hash.group(1);
+    }
+
+    private static String etcdctl(Member member, String... args) {
+        List<String> line = new ArrayList<>(List.of("--endpoints", member.endpoint()));
+        line.add("--command-timeout=600s");
+        line.addAll(List.of(args));
+        Exec.Result result = run(Binaries.etcdctl37(), line);
+        assertEquals(
+                0, result.exitCode(), () -> line + ": " + result.stderr() + member.diagnostics());
+        return result.stdout();
+    }
+
+    private static String etcdutl(Path tool, String... args) {
+        Exec.Result result = run(tool, List.of(args));
+        assertEquals(0, result.exitCode(), () -> List.of(args) + ": " + result.stderr());
+        return result.stdout();
+    }
+
+    private static void restore(Path tool, Path file, Member member, String... extraFlags) {
+        Exec.Result result = tryRestore(tool, file, member, extraFlags);
+        assertEquals(0, result.exitCode(), result::stderr);
+    }
+
+    private static Exec.Result tryRestore(
+            Path tool, Path file, Member member, String... extraFlags) {
+        String peer = "http://127.0.0.1:" + member.peerPort();
+        List<String> line = new ArrayList<>();
+        line.addAll(List.of("snapshot", "restore", file.toString()));
+        line.addAll(List.of("--data-dir", member.dataDir().toString(), "--name", "m1"));
+        line.addAll(List.of("--initial-cluster", "m1=" + peer));
+        line.addAll(List.of("--initial-advertise-peer-urls", peer));
+        line.addAll(List.of(extraFlags));
+        return run(tool, line);
+    }
+
+    private static Exec.Result run(Path tool, List<String> args) {
+        List<String> command = new ArrayList<>(List.of(tool.toString()));
+        command.addAll(args);
+        return Exec.run(command, ENVIRONMENT, "");
+    }
+}

@@ -1,0 +1,143 @@
+package io.quorate.e2e.migration;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The data directory of a real etcd 3.4, with keys of both APIs, comes over to our server. */
+@Timeout(300)
+final class V2MigrationIT {
+    private static final Path GUIDE = Path.of("../../../docs/operations/migrate-v2-data.md");
+    private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\\n(.*?)^```$");
+    private static final Pattern COMMAND =
+            Pattern.compile("\\\\\"(etcdutl snapshot restore [^\\\\]*)\\\\\"");
+
+    @RegisterExtension static final Members ETCD = Members.perClass();
+    @RegisterExtension final Members members = Members.perTest();
+
+    private static Member etcd;
+
+    private Member running;
+
+    @BeforeAll
+    static void createEtcdDataDirectory() {
+        etcd = ETCD.start("etcd", Binaries.etcd34(), "--enable-v2");
+        v2(etcd, "set", "/message", "Hello");
+        v2(etcd, "set", "/dir/a", "1");
+        v3(etcd, "put", "greeting", "hello");
+        etcd.stop();
+    }
+
+    private static String v2(Member member, String... args) {
+        List<String> withTimeouts =
+                new ArrayList<>(List.of("--timeout=60s", "--total-timeout=60s"));
+        withTimeouts.addAll(List.of(args));
+        String url = "http://" + member.endpoint();
+        return etcdctl(Map.of("ETCDCTL_API", "2"), url, withTimeouts.toArray(new String[0]));
+    }
+
+    private static String v3(Member member, String... args) {
+        return etcdctl(Map.of(), member.endpoint(), args);
+    }
+
+    private static String etcdctl(Map<String, String> variables, String endpoint, String... args) {
+        List<String> command = new ArrayList<>(List.of(args));
+        command.addAll(0, List.of(Binaries.quorateEtcdctl().toString(), "--endpoints", endpoint));
+        Exec.Result result = Exec.run(command, variables, "");
+        assertEquals(0, result.exitCode(), result::stderr);
+        return result.stdout().strip();
+    }
+
+    /** Runs a line with our tools on the path. */
+    private static void sh(String line) {
+        Path bin = Binaries.home().resolve("bin");
+        String script = "PATH=" + bin + ":$PATH\n" + line;
+        Exec.Result result = Exec.run(List.of("sh", "-ec", script), Map.of(), "");
+        assertEquals(0, result.exitCode(), () -> line + "\n" + result.stdout() + result.stderr());
+    }
+
+    private static void assertHasV2AndV3Keys(Member member) {
+        assertEquals("Hello", v2(member, "get", "/message"));
+        assertEquals("hello", v3(member, "get", "greeting", "--print-value-only"));
+    }
+
+    @Test
+    @Tag("PK-29")
+    void startupErrorIncludesWorkingConversionCommand() {
+        Member member = members.createIn(etcd.directory(), "refused", Binaries.quorate());
+        member.launch();
+        assertEquals(1, member.awaitExit());
+        Matcher command = COMMAND.matcher(member.log());
+        assertTrue(command.find(), member::diagnostics);
+        sh(command.group(1));
+        member.addFlags("--data-dir", etcd.dataDir() + ".new").start();
+        assertHasV2AndV3Keys(member);
+        String memberList = v3(member, "member", "list");
+        assertTrue(memberList.contains(", m1, " + member.peerUrl() + ", "), memberList);
+    }
+
+    @Test
+    @Tag("SD-33")
+    @Tag("CT-61")
+    @Tag("C2-20")
+    void guideCommandsMigrateData() throws IOException {
+        Path directory = members.newDirectory("guide");
+        List<String> blocks =
+                BLOCK.matcher(Files.readString(GUIDE))
+                        .results()
+                        .map(block ->
+                                block.group(1)
+                                        .replace("/var/lib/etcd", etcd.dataDir().toString())
+                                        .replace("/var/lib/quorate", directory + "/member/data")
+                                        .replace("/var/backups/etcd", directory + "/backup/data"))
+                        .toList();
+        assertEquals(3, blocks.size());
+
+        runBlock(blocks.get(0));
+        assertHasV2AndV3Keys(running);
+        assertEquals("", v3(running, "get", "/message"));
+
+        runBlock(blocks.get(1));
+        assertHasV2AndV3Keys(running);
+        assertEquals("/message\nHello", v3(running, "get", "/message"));
+        assertEquals("/dir/a\n1", v3(running, "get", "/dir", "--prefix"));
+
+        runBlock(blocks.get(2));
+        assertEquals("Hello", v2(running, "get", "/message"));
+        assertEquals("", v3(running, "get", "greeting"));
+    }
+
+    /** Types in a block of the guide, but that servers are started and stopped as tests do it. */
+    private void runBlock(String block) {
+        for (String line : block.lines().toList()) {
+            if (line.startsWith("systemctl stop")) {
+                if (running != null) running.stop();
+            } else if (line.startsWith("etcd --data-dir ")) {
+                Path dataDir = Path.of(line.split(" +")[2]);
+                running = members.createIn(dataDir.getParent(), "new", Binaries.quorate());
+                running.start();
+            } else {
+                sh(line);
+            }
+        }
+    }
+}

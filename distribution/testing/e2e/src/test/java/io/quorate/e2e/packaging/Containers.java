@@ -1,0 +1,194 @@
+package io.quorate.e2e.packaging;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.ReleaseArtifacts;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Runs an unpacked image as {@code docker run --read-only} would, with the kernel's namespaces
+ * alone: each container has its own mounts, process 1 and address, and the user, variables and
+ * working directory that the image names. They share a network that nothing else is in.
+ */
+final class Containers implements AutoCloseable {
+    private static final int TIMEOUT_SECONDS = 180;
+    private static final String START_SCRIPT =
+            """
+            root=$1 hosts=$2 volume=$3 place=$4; shift 4
+            mount --bind -o ro "$root" "$root"
+            mount -t proc proc "$root/proc"
+            mount --rbind /dev "$root/dev"
+            mount --bind -o ro "$hosts" "$root/etc/hosts"
+            [ -d "$volume" ] || cp -a "$root$place" "$volume"
+            mount --bind "$volume" "$root$place"
+            exec "$@"
+            """;
+    private static final String CONNECT_SCRIPT =
+            """
+            nsenter -t $1 -n ip link add to$3 master net up type veth peer name eth0 netns $2
+            nsenter -t $2 -n sh -ec "ip address add 10.0.0.$3/24 dev eth0; ip link set eth0 up; ip link set lo up"
+            """;
+
+    private final Path root;
+    private final Object config;
+    private final Path directory;
+    private final Map<String, Long> networks = new HashMap<>();
+    private final List<Process> processes = new ArrayList<>();
+
+    /**
+     * @param config the part of the image's configuration that is about its process
+     * @param names of the containers, which get the addresses 10.0.0.1, 10.0.0.2 and so on
+     */
+    Containers(Path root, Object config, Path directory, String... names) throws IOException {
+        this.root = root;
+        this.config = config;
+        this.directory = directory;
+        long bridge = newNetworkNamespace();
+        ReleaseArtifacts.sh(directory, "nsenter -t $1 -n ip link add net up type bridge", bridge);
+        List<String> hosts = new ArrayList<>(List.of("127.0.0.1 localhost"));
+        for (String name : names) {
+            networks.put(name, newNetworkNamespace());
+            ReleaseArtifacts.sh(
+                    directory, CONNECT_SCRIPT, bridge, networks.get(name), networks.size());
+            hosts.add("10.0.0." + networks.size() + " " + name);
+        }
+        Files.write(directory.resolve("hosts"), hosts);
+    }
+
+    /** A process that holds a new network namespace, and ends with this JVM at the latest. */
+    private long newNetworkNamespace() throws IOException {
+        Process holder =
+                new ProcessBuilder("unshare", "--net", "sh", "-c", "echo; exec cat").start();
+        processes.add(holder);
+        assertEquals('\n', holder.getInputStream().read());
+        return holder.pid();
+    }
+
+    /** Starts a container whose volume, named as it is, lies at a place. */
+    Container run(String name, String mountPoint, List<String> variables, List<String> command)
+            throws IOException {
+        List<String> args =
+                split(
+                        "nsenter -n -t "
+                                + networks.get(name)
+                                + " unshare --mount --pid --kill-child sh -ec");
+        args.addAll(
+                List.of(
+                        START_SCRIPT,
+                        "sh",
+                        root.toString(),
+                        directory + "/hosts",
+                        directory + "/" + name,
+                        mountPoint));
+        args.addAll(containerCommand(variables, command));
+        Process process = new ProcessBuilder(args).redirectErrorStream(true).start();
+        processes.add(process);
+        return new Container(process);
+    }
+
+    /** As {@code docker volume rm}. */
+    void removeVolume(String name) {
+        ReleaseArtifacts.sh(directory, "rm -r \"$1\"", name);
+    }
+
+    private List<String> containerCommand(List<String> variables, List<String> command) {
+        List<String> args = split("chroot --userspec=" + ReleaseArtifacts.get(config, "User"));
+        args.addAll(
+                List.of(
+                        root.toString(),
+                        "/usr/bin/env",
+                        "-i",
+                        "--chdir=" + ReleaseArtifacts.get(config, "WorkingDir")));
+        args.addAll(ReleaseArtifacts.strings(config, "Env"));
+        args.addAll(variables);
+        args.addAll(command);
+        return args;
+    }
+
+    static List<String> split(String line) {
+        return new ArrayList<>(List.of(line.strip().split("\\s+")));
+    }
+
+    @Override
+    public void close() {
+        for (Process process : processes) {
+            // Process 1 of a container first, so that its parent is there to collect it.
+            List<ProcessHandle> children = process.children().toList();
+            children.forEach(ProcessHandle::destroyForcibly);
+            if (children.isEmpty()) process.destroyForcibly();
+            try {
+                process.waitFor();
+            } catch (InterruptedException e) {
+                throw new AssertionError(e);
+            }
+        }
+    }
+
+    /** One that runs a member. */
+    final class Container {
+        private final Process process;
+        private final StringBuffer log = new StringBuffer();
+        private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
+
+        private Container(Process process) {
+            this.process = process;
+            Thread.ofPlatform().daemon().start(this::readOutput);
+        }
+
+        private void readOutput() {
+            try {
+                process.inputReader()
+                        .lines()
+                        .forEach(line -> {
+                            log.append(line).append('\n');
+                            if (line.contains("ready to serve client requests")) {
+                                ready.complete(true);
+                            }
+                        });
+            } finally {
+                ready.complete(false);
+            }
+        }
+
+        Container awaitReady() {
+            assertTrue(
+                    ready.completeOnTimeout(false, TIMEOUT_SECONDS, TimeUnit.SECONDS).join(),
+                    log::toString);
+            return this;
+        }
+
+        /** What {@code docker exec} prints, which must succeed. */
+        String exec(String... command) {
+            List<String> args = split("nsenter --mount --net --pid -t " + initProcess().pid());
+            args.addAll(
+                    containerCommand(
+                            List.of("ETCDCTL_DIAL_TIMEOUT=60s", "ETCDCTL_COMMAND_TIMEOUT=60s"),
+                            List.of(command)));
+            Exec.Result result = Exec.run(args, Map.of(), "");
+            assertEquals(0, result.exitCode(), () -> result + "\n" + log);
+            return result.stdout();
+        }
+
+        /** The exit code after {@code docker stop}. */
+        int stop() throws InterruptedException {
+            initProcess().destroy();
+            assertTrue(process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS), log::toString);
+            return process.exitValue();
+        }
+
+        private ProcessHandle initProcess() {
+            return process.children().findFirst().orElseThrow(() -> new AssertionError(log));
+        }
+    }
+}

@@ -1,0 +1,132 @@
+package io.quorate.e2e.packaging;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.common.JsonReader;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.ReleaseArtifacts;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** {@code quorate-pack} of the tarball. {@link VendorGuideIT} has one with a foreign plugin. */
+@Tag("packaging")
+class CustomDistributionIT {
+    private static final String PACK = "quorate-*/bin/quorate-pack own.yml --formats tarball\n";
+
+    @RegisterExtension final Members members = Members.perTest();
+    private Path directory;
+
+    @BeforeEach
+    void unpack() throws IOException {
+        directory = members.newDirectory("own");
+        ReleaseArtifacts.sh(
+                directory,
+                "tar -xzf \"$1\"",
+                ReleaseArtifacts.file(ReleaseArtifacts.VERSION + ".tar.gz"));
+    }
+
+    @Test
+    void coreDistributionRunsWithoutExcludedModules() throws IOException {
+        Path home =
+                pack(
+                        Files.readString(
+                                Path.of(
+                                        System.getProperty("quorate.base"),
+                                        "distribution/packaging/tarball/core.yml")));
+        String listing =
+                ReleaseArtifacts.sh(home, "ls lib licenses; cat licenses/README.md sbom.cdx.json");
+        for (String excluded :
+                List.of("backends-xodus", "kotlin-stdlib", "transports-http2", "engine-v2")) {
+            assertFalse(listing.contains(excluded), excluded);
+        }
+        assertEquals(
+                Set.copyOf(
+                        ReleaseArtifacts.sh(home, "sha256sum */*.jar | cut -c -64")
+                                .lines()
+                                .toList()),
+                sbomChecksums(home));
+        assertEquals(
+                "OK\n",
+                ReleaseArtifacts.sh(
+                        home,
+                        "bin/etcdctl --dial-timeout=60s --command-timeout=60s --endpoints=$1 put a"
+                                + " b",
+                        start(home).endpoint()));
+    }
+
+    @Test
+    void serverAndRestoreUseDistributionDefaultStorage() throws IOException {
+        Path home = pack("{name: own, defaults: {storage-state: xodus}}");
+        Member member = start(home);
+        String script =
+                """
+                "$3" --dial-timeout=60s --endpoints=$1 snapshot save my.db
+                bin/etcdutl snapshot restore my.db --data-dir restored
+                grep xodus "$2/member/state/STAMP"
+                grep xodus restored/member/state/STAMP
+                """;
+        ReleaseArtifacts.sh(
+                home, script, member.endpoint(), member.dataDir(), Binaries.quorateEtcdctl());
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "without: [backends/xodos] | did you mean \"backends/xodus\"?",
+                "without: [engine/raft] | requires io.quorate.engine.raft",
+                "without: [transports/tcp] | the default of --transport is \"tcp\"",
+                "defaults: {storage-stat: xodus} | not defined: -storage-stat"
+            })
+    void recipeThatCouldNotStartIsRejected(String line, String expected) throws IOException {
+        Files.write(directory.resolve("own.yml"), List.of("name: own", line));
+        Exec.Result result = ReleaseArtifacts.trySh(directory, PACK);
+        assertEquals(1, result.exitCode(), result::stderr);
+        assertTrue(result.stderr().contains(expected), result::stderr);
+        assertEquals("", ReleaseArtifacts.sh(directory, "ls -A dist"));
+    }
+
+    private Path pack(String recipe) throws IOException {
+        Files.writeString(directory.resolve("own.yml"), recipe);
+        ReleaseArtifacts.sh(
+                directory,
+                PACK + "mkdir made; tar -xzf dist/*.tar.gz -C made --strip-components=1");
+        return directory.resolve("made");
+    }
+
+    private Member start(Path home) {
+        Member member =
+                members.create("own", home.resolve("bin/etcd")).withEnv("QUORATE_AOT", "off");
+        member.withEnv("QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1").start();
+        return member;
+    }
+
+    private static Set<Object> sbomChecksums(Path home) throws IOException {
+        Object sbom = JsonReader.parse(Files.readString(home.resolve("sbom.cdx.json")));
+        Set<Object> sums = new HashSet<>();
+        for (Object component : (List<?>) ReleaseArtifacts.get(sbom, "components")) {
+            sums.add(
+                    ReleaseArtifacts.get(
+                            ((List<?>) ReleaseArtifacts.get(component, "hashes")).getFirst(),
+                            "content"));
+        }
+        return sums;
+    }
+}

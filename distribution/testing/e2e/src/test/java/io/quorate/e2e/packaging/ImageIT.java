@@ -1,0 +1,225 @@
+package io.quorate.e2e.packaging;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.common.JsonReader;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.ReleaseArtifacts;
+
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The container image: read by skopeo, unpacked by umoci, and run by {@link Containers}. */
+@Tag("packaging")
+class ImageIT {
+    @RegisterExtension static final Members DIRECTORIES = Members.perClass();
+
+    /** With this a JVM ends when its start-up cache does not fit. */
+    private static final String REQUIRE_AOT_CACHE = "QUORATE_JAVA_OPTS=-XX:AOTMode=on";
+
+    private static Path root;
+    private static Object config;
+
+    @BeforeAll
+    static void unpack() throws IOException {
+        ReleaseArtifacts.requirePrograms("skopeo", "umoci", "ip");
+        Path directory = DIRECTORIES.newDirectory("image");
+        Assumptions.assumeTrue(
+                ReleaseArtifacts.trySh(directory, "unshare --mount --net true; unshare -r true")
+                                .exitCode()
+                        == 0,
+                "namespaces are not allowed");
+        String script =
+                """
+                mkdir layout
+                tar -xf "$1" -C layout
+                umoci raw unpack --image "layout:$2" root >&2
+                skopeo inspect --config "docker-archive:$1:quorate:$2"
+                """;
+        config =
+                ReleaseArtifacts.get(
+                        JsonReader.parse(
+                                ReleaseArtifacts.sh(
+                                        directory,
+                                        script,
+                                        ReleaseArtifacts.file("-image.tar"),
+                                        ReleaseArtifacts.VERSION)),
+                        "config");
+        root = directory.resolve("root");
+    }
+
+    @Test
+    @Tag("PK-05")
+    @Tag("PK-06")
+    @Tag("PK-07")
+    @Tag("PK-09")
+    @Tag("SD-37")
+    @Tag("SD-68")
+    void defaultCommandRunsAsNonRootWithAotCache() throws Exception {
+        try (Containers containers = containers("etcd")) {
+            var etcd =
+                    containers
+                            .run(
+                                    "etcd",
+                                    "/var/lib/etcd",
+                                    List.of(REQUIRE_AOT_CACHE),
+                                    ReleaseArtifacts.strings(config, "Cmd"))
+                            .awaitReady();
+            assertEquals("etcd\n", etcd.exec("id", "-un"));
+            assertTrue(
+                    etcd.exec("cat", "/proc/1/cmdline")
+                            .contains("-XX:AOTCache=/opt/quorate/lib/etcd.aot"));
+            assertTrue(Files.exists(root.resolve("opt/quorate/lib/etcdctl.aot")));
+            assertEquals(
+                    "OK\n",
+                    etcd.exec(
+                            "/bin/sh",
+                            "-c",
+                            "export ETCDCTL_API=3 && /usr/local/bin/etcdctl put foo bar"));
+            assertTrue(
+                    etcd.exec(
+                                    "bin/sh",
+                                    "-c",
+                                    "ETCDCTL_API=2 etcdctl --timeout 60s --total-timeout 60s member"
+                                            + " list")
+                            .contains("isLeader=true"));
+            etcd.exec("env", REQUIRE_AOT_CACHE, "etcdctl", "snapshot", "save", "my.db");
+            assertTrue(
+                    etcd.exec("/usr/local/bin/etcdutl", "snapshot", "status", "my.db", "-w", "json")
+                            .contains("\"revision\":2,"));
+            assertEquals(0, etcd.stop());
+        }
+    }
+
+    @Test
+    @Tag("PK-08")
+    @Tag("SD-35")
+    @Tag("SD-58")
+    void dataInVolumeSurvivesContainerRestart() throws Exception {
+        List<String> command =
+                Containers.split(
+                        """
+                        /usr/local/bin/etcd --data-dir=/etcd-data -name node1
+                        --initial-advertise-peer-urls http://10.0.0.1:2380 --listen-peer-urls http://0.0.0.0:2380
+                        -advertise-client-urls http://10.0.0.1:2379 -listen-client-urls http://0.0.0.0:2379
+                        --initial-cluster node1=http://10.0.0.1:2380
+                        """);
+        try (Containers containers = containers("node1")) {
+            var first = containers.run("node1", "/etcd-data", List.of(), command).awaitReady();
+            first.exec("etcdctl", "put", "foo", "bar");
+            assertEquals(0, first.stop());
+            var second = containers.run("node1", "/etcd-data", List.of(), command).awaitReady();
+            assertEquals(
+                    "foo\nbar\n",
+                    second.exec("etcdctl", "--endpoints=10.0.0.1:2379", "get", "foo"));
+        }
+    }
+
+    @Test
+    @Tag("SD-36")
+    @Tag("SD-69")
+    @Tag("SD-70")
+    @Tag("SD-71")
+    @Tag("SD-73")
+    void composeFileFormsClusterAndSupportsMemberReplacement() throws Exception {
+        Object file =
+                new Load(LoadSettings.builder().build())
+                        .loadFromString(
+                                Files.readString(root.resolve("opt/quorate/conf/compose.yml")));
+        assertEquals(
+                "quorate:" + ReleaseArtifacts.VERSION,
+                ReleaseArtifacts.get(file, "x-member", "image"));
+        List<String> variables =
+                new ArrayList<>(ReleaseArtifacts.strings(file, "x-member", "environment"));
+        // A busy machine must not cost the leader its place.
+        variables.add("ETCD_ELECTION_TIMEOUT=5000");
+        // Or each change of members would have to wait until all have been connected for 5 s.
+        variables.add("ETCD_STRICT_RECONFIG_CHECK=false");
+        try (Containers containers = containers("a", "b", "c")) {
+            List<Containers.Container> running = new ArrayList<>();
+            for (String name : List.of("a", "b", "c")) {
+                Object service = ReleaseArtifacts.get(file, "services", name);
+                String mountPoint =
+                        ReleaseArtifacts.strings(service, "volumes").getFirst().split(":")[1];
+                running.add(
+                        containers.run(
+                                name,
+                                mountPoint,
+                                variables,
+                                Containers.split(
+                                        (String) ReleaseArtifacts.get(service, "command"))));
+            }
+            running.forEach(Containers.Container::awaitReady);
+            assertEquals("OK\n", running.getFirst().exec("etcdctl", "put", "foo", "bar"));
+            assertEquals(
+                    "foo\nbar\n",
+                    running.getLast().exec("etcdctl", "--endpoints=b:2379", "get", "foo"));
+            assertEquals(
+                    3,
+                    running.getLast()
+                            .exec("etcdctl", "member", "list")
+                            .lines()
+                            .filter(line -> line.contains(", started, "))
+                            .count());
+
+            String command = (String) ReleaseArtifacts.get(file, "services", "c", "command");
+            removeAndAdd(running.getFirst(), running.getLast(), "c");
+            containers.removeVolume("c");
+            variables.add("ETCD_INITIAL_CLUSTER_STATE=existing");
+            var replacement =
+                    containers.run("c", "/etcd-data", variables, Containers.split(command));
+            assertEquals("foo\nbar\n", replacement.awaitReady().exec("etcdctl", "get", "foo"));
+        }
+    }
+
+    private static void removeAndAdd(
+            Containers.Container survivor, Containers.Container leaving, String name)
+            throws InterruptedException {
+        String id =
+                survivor.exec("etcdctl", "member", "list")
+                        .lines()
+                        .filter(line -> line.contains(", " + name + ", "))
+                        .findFirst()
+                        .orElseThrow()
+                        .split(",")[0];
+        // In an orderly stop it hands the lead over, if it has it.
+        assertEquals(0, leaving.stop());
+        assertTrue(
+                survivor.exec("etcdctl", "member", "remove", id)
+                        .contains(" removed from cluster "));
+        String added =
+                survivor.exec(
+                        "etcdctl", "member", "add", name, "--peer-urls=http://" + name + ":2380");
+        assertTrue(added.contains("ETCD_INITIAL_CLUSTER_STATE=\"existing\""), added);
+        assertTrue(survivor.exec("etcdctl", "member", "list").contains(", unstarted, "));
+    }
+
+    @Test
+    void sbomListsSystemPackagesRuntimeAndShadedLibraries() throws IOException {
+        String sbom = Files.readString(ReleaseArtifacts.file("-image.tar.cdx.json"));
+        for (String part :
+                List.of(
+                        "libc",
+                        "platform:openjdk@",
+                        "pkg:maven/org.webjars.npm/uplot@",
+                        "pkg:maven/org.jetbrains.xodus/xodus-environment@")) {
+            assertTrue(sbom.contains(part), part);
+        }
+    }
+
+    private static Containers containers(String... names) throws IOException {
+        return new Containers(root, config, DIRECTORIES.newDirectory("containers"), names);
+    }
+}

@@ -1,0 +1,77 @@
+package io.quorate.e2e.packaging;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Does what {@code docs/extending/plugin-templates.md} says, on free ports: builds the skeletons
+ * outside the reactor, installs them, and runs a cluster on all three. It runs a part of each kit;
+ * {@code -Dskeletons.kit='*'} runs all of them.
+ */
+@Tag("packaging")
+class PluginGuidesIT {
+    private static final Path SOURCES = Path.of(System.getProperty("quorate.base", ""));
+    private static final String TCK_TESTS =
+            System.getProperty(
+                    "skeletons.kit",
+                    "FullDiskTest,FaultTest#*Torn*,InstallTest,DiscoveryTest,TransportTest#both*");
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    void pluginTemplatesPassTcksAndRunACluster() throws Exception {
+        Path directory = members.newDirectory("skeletons");
+        Map<String, String> environment = new HashMap<>(VendorGuideIT.environment(directory));
+        environment.keySet().removeIf(name -> name.startsWith("ETCD"));
+        environment.merge("MAVEN_OPTS", " -Dtest=" + TCK_TESTS, String::concat);
+        // All these processes are short-lived.
+        environment.put("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1");
+
+        String output = VendorGuideIT.run(script(), directory, environment);
+
+        for (String plugin : List.of("acme", "folder", "marked")) {
+            assertTrue(output.contains("installed " + plugin + " 1.0.0"), output);
+        }
+        assertTrue(output.contains("greeting\nby three plugins\n"), output);
+        Path project = directory.resolve("mine");
+        assertTrue(
+                Files.readString(project.resolve("b.etcd/member/state/STAMP"))
+                        .startsWith("plugin=acme\n"));
+        Path report =
+                project.resolve(
+                        "storage/target/surefire-reports/TEST-com.example.storage.FullDiskTest.xml");
+        assertTrue(Files.readString(report).contains("holds no log"), "the kit says what it skips");
+    }
+
+    private static String script() throws IOException {
+        String guide = Files.readString(SOURCES.resolve("docs/extending/plugin-templates.md"));
+        String commands =
+                VendorGuideIT.COMMANDS
+                        .matcher(guide)
+                        .results()
+                        .map(block -> block.group(1))
+                        .collect(Collectors.joining());
+        Map<String, String> freePorts = new HashMap<>();
+        return "set -eu\ntrap 'kill -9 ${a-} ${b-} 2>/dev/null || true' EXIT\n"
+                + Pattern.compile(":\\d{5}")
+                        .matcher(commands)
+                        .replaceAll(port ->
+                                freePorts.computeIfAbsent(
+                                        port.group(), _ -> ":" + Member.freePort()));
+    }
+}

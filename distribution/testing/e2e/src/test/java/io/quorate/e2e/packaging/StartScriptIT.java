@@ -1,0 +1,235 @@
+package io.quorate.e2e.packaging;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.EtcdClient;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/** The start scripts: side effects of a start, and independence from the caller's environment. */
+final class StartScriptIT {
+    /** Each of these variables alone stops a JVM that reads it, or changes its output. */
+    private static final Map<String, String> HOSTILE =
+            Map.of(
+                    "JAVA_TOOL_OPTIONS", "-XX:+UseParallelGC -Xmx8m",
+                    "JDK_JAVA_OPTIONS", "-javaagent:/missing/agent.jar",
+                    "_JAVA_OPTIONS", "-Duser.language=ar -Dfile.encoding=UTF-16",
+                    "LANG", "tr_TR.ISO-8859-9",
+                    "LC_ALL", "POSIX");
+
+    /** State of a listening socket in {@code /proc/net/tcp}. */
+    private static final String LISTEN = "0A";
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    void firstStartOpensOnlyConfiguredPortsAndStartsNoOtherProcess() throws Exception {
+        Path home = members.newDirectory("fresh").resolve("quorate");
+        shell("cp -r \"$1\" \"$2\" && rm -f \"$2\"/lib/*.aot*", Map.of(), Binaries.home(), home);
+        List<Path> installed = files(home);
+        // Every descendant inherits the marker, including one that detaches from its parent.
+        String marker = UUID.randomUUID().toString();
+        Map<String, String> environment = Map.of("MARKER", marker, "QUORATE_AOT", "");
+        Member member = members.create("fresh", home.resolve("bin/etcd")).withProductionJit();
+        environment.forEach(member::withEnv);
+        member.start();
+
+        shell(
+                "\"$1\"/bin/etcdctl --endpoints \"$2\" put k v && \"$1\"/bin/etcd gateway --help",
+                environment,
+                home,
+                member.endpoint());
+
+        assertEquals(List.of(member.pid()), processesWith(marker));
+        assertEquals(Set.of(member.clientPort(), member.peerPort()), listeningPorts(member.pid()));
+        member.kill();
+        assertEquals(List.of(), processesWith(marker));
+        assertEquals(installed, files(home));
+    }
+
+    @Test
+    void programsIgnoreLocaleAndJvmVariables() throws Exception {
+        Member member = members.create("hostile", Binaries.quorate());
+        HOSTILE.forEach(member::withEnv);
+        member.start();
+        // The shell builds the non-ASCII text, so the test does not depend on its own locale.
+        String script =
+                """
+                exec 2>&1
+                cd "$3"
+                text=$(printf 'd\\303\\244t\\303\\244')
+                export PATH="$1/bin:$PATH" ETCDCTL_ENDPOINTS="$2"
+                etcdctl put "$text" "$text"
+                etcdctl snapshot save "$text.db" >/dev/null 2>&1
+                etcdutl snapshot restore "$text.db" --data-dir "$text.etcd" >/dev/null 2>&1
+                test -d "$text.etcd/member"
+                etcdctl lock name -- sh -c 'test "$0" = "$(etcdctl get "$0" --print-value-only)"' "$text"
+                etcdctl user add "$text:$text" >/dev/null
+                etcdctl user add root:pw >/dev/null
+                etcdctl user grant-role "$text" root >/dev/null
+                etcdctl auth enable
+                ETCDCTL_USER="$text:$text" etcdctl del "$text"
+                """;
+
+        String output =
+                shell(
+                        script,
+                        HOSTILE,
+                        Binaries.home(),
+                        member.endpoint(),
+                        members.newDirectory("work"));
+
+        assertTrue(output.startsWith("OK\n") && output.endsWith("Enabled\n1\n"), output);
+        assertFalse(output.contains("Picked up"), output);
+        member.log().lines().forEach(line -> assertTrue(line.startsWith("{\"level\""), line));
+    }
+
+    @Test
+    void commandRunByEtcdctlSeesTheCallersEnvironment() {
+        Member member = members.start("environment", Binaries.quorate());
+        String script =
+                """
+                unset LC_ALL
+                export CLASSPATH=
+                show='env | grep -E "JAVA_.*OPT|CLASSPATH|^LC_|^LANG|^QUORATE_" | sort'
+                sh -c "$show"
+                echo ---
+                "$1"/bin/etcdctl --endpoints "$2" lock name -- sh -c "$show"
+                """;
+
+        String[] views = shell(script, HOSTILE, Binaries.home(), member.endpoint()).split("---\n");
+
+        assertTrue(views[0].contains("JAVA_TOOL_OPTIONS=-XX:+UseParallelGC -Xmx8m\n"), views[0]);
+        assertEquals(views[0], views[1]);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Parallel", "Z"})
+    void configuredCollectorReplacesDefault(String collector) {
+        Map<String, String> options =
+                Map.of("QUORATE_JAVA_OPTS", "-XX:+Use" + collector + "GC", "QUORATE_AOT", "");
+        String script =
+                "\"$1\"/bin/etcd --version 2>&1 >/dev/null; \"$1\"/bin/etcdctl version 2>&1"
+                        + " >/dev/null";
+        assertEquals("", shell(script, options, Binaries.home()));
+    }
+
+    @Test
+    void misspelledAotModeIsRejected() {
+        Exec.Result result =
+                Exec.run(
+                        List.of(Binaries.quorate().toString()),
+                        Map.of("QUORATE_AOT", "recrod"),
+                        "");
+        assertEquals(1, result.exitCode());
+        assertTrue(result.stderr().contains("use \"record\" or \"off\""), result.stderr());
+    }
+
+    /** The data is larger than the heap, so default caches that ignore the heap size fill it. */
+    @ParameterizedTest
+    @ValueSource(strings = {"file", "xodus"})
+    void defaultCachesFitASmallContainer(String backend) throws Exception {
+        Member member =
+                members.create(
+                                backend,
+                                Binaries.quorate(),
+                                Member.LONG_TIMEOUT_FLAG,
+                                "--storage-log=" + backend,
+                                "--storage-state=" + backend)
+                        .withProductionJit()
+                        .withEnv("QUORATE_JAVA_OPTS", "-XX:MaxRAM=512m");
+        member.start();
+        ByteString value = ByteString.copyFrom(new byte[100_000]);
+        int keys = 1_400;
+        try (EtcdClient client = new EtcdClient(member)) {
+            for (int i = 0; i < keys; i++) {
+                ByteString key = ByteString.copyFromUtf8("key" + i);
+                client.kv.put(PutRequest.newBuilder().setKey(key).setValue(value).build()).get();
+            }
+            for (int i = 0; i < keys; i++) {
+                ByteString key = ByteString.copyFromUtf8("key" + i);
+                RangeRequest range = RangeRequest.newBuilder().setKey(key).build();
+                assertEquals(value, client.kv.range(range).get().getKvs(0).getValue());
+            }
+        }
+    }
+
+    /** Runs {@code script} with {@code sh -e} and returns its standard output. */
+    private static String shell(String script, Map<String, String> variables, Object... arguments) {
+        Map<String, String> environment = new HashMap<>(variables);
+        environment.put("JAVA_HOME", System.getProperty("java.home"));
+        List<String> command =
+                Stream.concat(
+                                Stream.of("sh", "-ec", script, "sh"),
+                                Stream.of(arguments).map(Object::toString))
+                        .toList();
+        Exec.Result result = Exec.run(command, environment, "");
+        assertEquals(0, result.exitCode(), result::toString);
+        return result.stdout();
+    }
+
+    private static List<Path> files(Path directory) throws IOException {
+        try (Stream<Path> tree = Files.walk(directory)) {
+            return tree.sorted().toList();
+        }
+    }
+
+    private static List<Long> processesWith(String marker) {
+        return ProcessHandle.allProcesses()
+                .map(ProcessHandle::pid)
+                .filter(pid -> environmentOf(pid).contains(marker))
+                .toList();
+    }
+
+    private static String environmentOf(long pid) {
+        try {
+            return Files.readString(
+                    Path.of("/proc/" + pid + "/environ"), StandardCharsets.ISO_8859_1);
+        } catch (IOException exitedOrInaccessible) {
+            return "";
+        }
+    }
+
+    private static Set<Integer> listeningPorts(long pid) throws IOException {
+        String descriptors = shell("ls -l /proc/$1/fd || true", Map.of(), pid);
+        Set<Integer> ports = new HashSet<>();
+        for (String table : List.of("tcp", "tcp6")) {
+            Path file = Path.of("/proc/net", table);
+            if (!Files.exists(file)) continue;
+            for (String line : Files.readAllLines(file)) {
+                // Columns: slot, local address, remote address, state, ..., inode.
+                String[] columns = line.strip().split("\\s+");
+                if (columns[3].equals(LISTEN)
+                        && descriptors.contains("socket:[" + columns[9] + "]")) {
+                    ports.add(Integer.parseInt(columns[1].split(":")[1], 16));
+                }
+            }
+        }
+        return ports;
+    }
+}

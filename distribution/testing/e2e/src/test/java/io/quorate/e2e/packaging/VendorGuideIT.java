@@ -1,0 +1,251 @@
+package io.quorate.e2e.packaging;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.fault.FullDiskScenario;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.Processes;
+import io.quorate.e2e.framework.ReleaseArtifacts;
+import io.quorate.e2e.kv.StorageComparison;
+
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Does what {@code docs/extending/storage-plugin.md} says in its numbered steps, command by
+ * command: builds the example plugin outside the reactor from installed artifacts, runs it through
+ * the kit, drops it into the unpacked tarball, kills and restarts a member on it, moves its data,
+ * and packs a tarball with it. Members of that tarball then give the same answers on the example as
+ * on ours, and outlive a full disk.
+ *
+ * <p>The artifacts are installed into a repository of the test's own; for everything else that is
+ * an alias of the user's, so nothing is downloaded twice and nothing of ours gets there. {@code
+ * -Dvendor.kit=RocksReopenTest} runs one group of the kit instead of all.
+ */
+@Tag("packaging")
+class VendorGuideIT {
+    static final Pattern COMMANDS =
+            Pattern.compile("^```sh\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
+    private static final List<String> INSTALLED =
+            List.of(
+                    "api/internal/common",
+                    "spi/plugin",
+                    "spi/storage",
+                    "spi/storage-tck",
+                    "backends/file",
+                    "api/internal/tls",
+                    "spi/discovery",
+                    "spi/discovery-tck",
+                    "spi/transport",
+                    "spi/transport-tck",
+                    "transports/common");
+    private static final String TCK_TESTS = System.getProperty("vendor.kit", "*");
+    private static final long TIMEOUT_SECONDS = Long.getLong("vendor.seconds", 1800);
+    private static final String VERSION = System.getProperty("quorate.version", "");
+    private static final Path SOURCES = Path.of(System.getProperty("quorate.base", ""));
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    @Tag("T32")
+    void guideCommandsBuildAndRunVendorDistribution() throws Exception {
+        Path directory = members.newDirectory("vendor");
+        String output = run(script(), directory, environment(directory));
+        assertTrue(
+                Pattern.compile(
+                                "^rocks\\s+storage"
+                                        + " \\(state\\)\\s+1\\.0\\.0\\s.*/server/plugins/rocks/",
+                                Pattern.MULTILINE)
+                        .matcher(output)
+                        .find(),
+                output);
+        assertTrue(output.contains("greeting\nkept by RocksDB\n"), output);
+        assertTrue(output.contains("was written by \\\"rocks\\\""), output);
+        List<String> hashes = output.lines().filter(line -> line.matches("[0-9]+, 2, -1")).toList();
+        assertEquals(2, hashes.size(), output);
+        assertEquals(hashes.getFirst(), hashes.getLast());
+        assertTrue(output.contains("unpacked/plugins/rocks/"), output);
+        assertFalse(output.contains("WARNING: A restricted method"), output);
+        Path project = directory.resolve("rocks-plugin");
+        if (TCK_TESTS.equals("*")) assertEquals(tckTestClasses(project), reports(project));
+        assertVendorBranding(project, output);
+        Path executable = project.resolve("unpacked/bin/etcd");
+        assertBehavesLikeFileBackend(executable);
+        boolean ran = FullDiskScenario.runScenario(members, executable, "file", "rocks");
+        Assumptions.assumeTrue(ran, "all but the full disk: mounting is not allowed");
+    }
+
+    private static void assertVendorBranding(Path project, String output) {
+        assertTrue(
+                output.contains(
+                        "\nProduct: Acme Store 1.0.0\nSupport: Acme <support@acme.example>\n"),
+                output);
+        assertFalse(output.contains("unpacked/lib/quorate-backends-xodus"), output);
+        ReleaseArtifacts.sh(
+                project,
+                """
+                grep rocks default.etcd/member/state/STAMP
+                cmp NOTICE-rocksdb.txt unpacked/licenses/NOTICE-rocksdb.txt
+                grep rocksdbjni unpacked/licenses/README.md
+                grep -q rocksdbjni dist/acme-store-1.0.0.tar.gz.cdx.json
+                """);
+    }
+
+    /** The example has no file access that the kit could watch: whole members stand in for it. */
+    private void assertBehavesLikeFileBackend(Path executable) {
+        StorageComparison comparison = new StorageComparison();
+        for (String state : List.of("file", "rocks")) {
+            Member member =
+                    members.start(
+                            state,
+                            executable,
+                            "--storage-state=" + state,
+                            "--snapshot-count=5",
+                            "--snapshot-catchup-entries=20");
+            comparison.compare(state, member, true);
+            member.kill();
+        }
+    }
+
+    @Test
+    void exampleTargetsCurrentVersion() throws IOException {
+        String pom =
+                Files.readString(SOURCES.resolve("distribution/examples/rocksdb-backend/pom.xml"));
+        assertTrue(pom.contains("<quorate.version>" + VERSION + "</quorate.version>"), VERSION);
+    }
+
+    /** The groups of the kit that the example extends. */
+    private static Set<String> tckTestClasses(Path project) throws IOException {
+        return names(project.resolve("src/test/java/com/example/rocks"), "", ".java");
+    }
+
+    private static Set<String> reports(Path project) throws IOException {
+        return names(project.resolve("target/surefire-reports"), "TEST-com.example.rocks.", ".xml");
+    }
+
+    private static Set<String> names(Path directory, String prefix, String suffix)
+            throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.map(file -> file.getFileName().toString())
+                    .filter(name -> name.startsWith(prefix) && name.endsWith(suffix))
+                    .map(name -> name.substring(prefix.length(), name.length() - suffix.length()))
+                    .collect(Collectors.toCollection(TreeSet::new));
+        }
+    }
+
+    private static String script() throws IOException {
+        String guide = Files.readString(SOURCES.resolve("docs/extending/storage-plugin.md"));
+        return "set -eu\n"
+                + "trap '[ -z \"${member-}\" ] || kill -9 $member 2>/dev/null || true' EXIT\n"
+                + COMMANDS.matcher(guide)
+                        .results()
+                        .map((MatchResult block) -> block.group(1))
+                        .collect(Collectors.joining("\n"));
+    }
+
+    static Map<String, String> environment(Path directory) throws IOException {
+        String client = "http://127.0.0.1:" + Member.freePort();
+        String peer = "http://127.0.0.1:" + Member.freePort();
+        Path maven = Path.of(System.getProperty("maven.home", ""), "bin");
+        String repository = "-Dmaven.repo.local=" + repository(directory.resolve("repository"));
+        return Map.ofEntries(
+                Map.entry("SOURCES", SOURCES.toString()),
+                Map.entry("TARBALL", tarball().toString()),
+                Map.entry("JAVA_HOME", System.getProperty("java.home")),
+                Map.entry("PATH", maven + ":" + System.getenv("PATH")),
+                Map.entry("MAVEN_OPTS", repository + " -Dtest=" + TCK_TESTS),
+                Map.entry("QUORATE_AOT", "off"),
+                Map.entry("ETCD_LISTEN_CLIENT_URLS", client),
+                Map.entry("ETCD_ADVERTISE_CLIENT_URLS", client),
+                Map.entry("ETCD_LISTEN_PEER_URLS", peer),
+                Map.entry("ETCD_INITIAL_ADVERTISE_PEER_URLS", peer),
+                Map.entry("ETCD_INITIAL_CLUSTER", "default=" + peer),
+                Map.entry("ETCDCTL_ENDPOINTS", client));
+    }
+
+    private static Path tarball() {
+        Path file =
+                Binaries.home().resolveSibling("quorate-" + VERSION + ".tar.gz").toAbsolutePath();
+        assertTrue(Files.exists(file), file + " is missing; mvn verify makes it");
+        return file;
+    }
+
+    /** A repository with our artifacts as an install leaves them, and aliases of all others. */
+    private static Path repository(Path repository) throws IOException {
+        Path userRepository = Path.of(System.getProperty("maven.repository", ""));
+        linkEntries(userRepository, repository, "io");
+        linkEntries(userRepository.resolve("io"), repository.resolve("io"), "quorate");
+        install(repository, SOURCES.resolve("pom.xml"), "quorate");
+        Path bom = SOURCES.resolve("distribution/bom/target/pom.xml");
+        install(repository, bom, "quorate-distribution-bom");
+        for (String module : INSTALLED) {
+            String artifact = "quorate-" + module.replace('/', '-');
+            install(repository, SOURCES.resolve(module).resolve("pom.xml"), artifact);
+            String jar = artifact + "-" + VERSION + ".jar";
+            install(repository, SOURCES.resolve(module).resolve("target").resolve(jar), artifact);
+        }
+        return repository;
+    }
+
+    private static void linkEntries(Path userRepository, Path testRepository, String excluded)
+            throws IOException {
+        Files.createDirectories(testRepository);
+        if (!Files.isDirectory(userRepository)) return;
+        try (Stream<Path> entries = Files.list(userRepository)) {
+            for (Path entry : entries.toList()) {
+                String name = entry.getFileName().toString();
+                if (name.equals(excluded)) continue;
+                Files.createSymbolicLink(testRepository.resolve(name), entry);
+            }
+        }
+    }
+
+    private static void install(Path repository, Path file, String artifact) throws IOException {
+        assertTrue(Files.exists(file), file + " is missing; mvn verify makes it");
+        Path target = repository.resolve("io/quorate").resolve(artifact).resolve(VERSION);
+        Files.createDirectories(target);
+        String name =
+                file.endsWith("pom.xml")
+                        ? artifact + "-" + VERSION + ".pom"
+                        : file.getFileName().toString();
+        Files.copy(file, target.resolve(name));
+    }
+
+    static String run(String script, Path directory, Map<String, String> environment)
+            throws IOException, InterruptedException {
+        Path output = directory.resolve("output");
+        ProcessBuilder builder = new ProcessBuilder("sh", "-c", script);
+        builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));
+        builder.environment().putAll(environment);
+        Process process =
+                builder.directory(directory.toFile())
+                        .redirectErrorStream(true)
+                        .redirectOutput(output.toFile())
+                        .start();
+        boolean exited = process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        if (!exited) Processes.kill(process);
+        String text = Files.readString(output);
+        assertTrue(exited, "still running after " + TIMEOUT_SECONDS + " s:\n" + text);
+        assertEquals(0, process.exitValue(), text);
+        return text;
+    }
+}

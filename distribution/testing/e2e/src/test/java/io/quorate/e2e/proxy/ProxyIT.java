@@ -1,0 +1,325 @@
+package io.quorate.e2e.proxy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Certificates;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.FaultInjectingCluster;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.ProxyProcess;
+import io.quorate.e2e.framework.history.RegisterClient;
+import io.quorate.e2e.framework.history.WatchClient;
+import io.quorate.engine.checker.LinearizabilityChecker;
+import io.quorate.engine.checker.Operation;
+import io.quorate.engine.checker.RegisterModel;
+import io.quorate.engine.checker.RegisterModel.Input;
+import io.quorate.engine.checker.RegisterModel.Output;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * {@code etcd grpc-proxy} as a process: ours and the real one before each other's members, and what
+ * clients see through ours while members are killed.
+ *
+ * <p>{@code -Dproxy.kills=30} is a long run, {@code -Dseed=N} repeats its kills.
+ */
+final class ProxyIT {
+    private static final int KILLS = Integer.getInteger("proxy.kills", 3);
+    private static final long SEED = Long.getLong("seed", System.nanoTime());
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
+    private static final long RECOVERY_SECONDS = 90;
+    private static final String LAST_KEY = "z/end";
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private final CountDownLatch stopSignal = new CountDownLatch(1);
+
+    /** The proxy and the members are of two programs; the tool is the real one. */
+    @Test
+    @Tag("GP-01")
+    @Tag("GP-08")
+    @Tag("SD-47")
+    @Tag("SD-51")
+    void quorateProxyWorksInFrontOfEtcd() {
+        session(Binaries.quorate(), Binaries.etcd37());
+    }
+
+    @Test
+    void etcdProxyWorksInFrontOfQuorate() {
+        session(Binaries.etcd37(), Binaries.quorate());
+    }
+
+    private void session(Path proxyBinary, Path serverBinary) {
+        Member member = members.start("m1", serverBinary);
+        try (ProxyProcess proxy =
+                new ProxyProcess(
+                        proxyBinary, member.endpoint(), List.of("--namespace=my-prefix/"))) {
+            assertEquals("OK\n", etcdctl(proxy.endpoint(), "put", "my-key", "abc"));
+            assertEquals("my-key\nabc\n", etcdctl(proxy.endpoint(), "get", "my-key"));
+            assertEquals(
+                    "my-prefix/my-key\nabc\n",
+                    etcdctl(member.endpoint(), "get", "my-prefix/my-key"));
+            assertEquals("my-key\nabc\n", etcdctl(proxy.endpoint(), "get", "", "--from-key"));
+            String lease = etcdctl(proxy.endpoint(), "lease", "grant", "60").split(" ")[1];
+            assertEquals("OK\n", etcdctl(proxy.endpoint(), "put", "--lease=" + lease, "held", "x"));
+            String timeToLive = etcdctl(proxy.endpoint(), "lease", "timetolive", lease, "--keys");
+            assertTrue(timeToLive.endsWith("attached keys([held])\n"), timeToLive);
+            assertEquals(
+                    "lease " + lease + " keepalived with TTL(60)\n",
+                    etcdctl(proxy.endpoint(), "lease", "keep-alive", "--once", lease));
+            assertTrue(
+                    etcdctl(proxy.endpoint(), "lock", "l", "echo", "locked").endsWith("locked\n"));
+            assertEquals("1\n", etcdctl(proxy.endpoint(), "del", "my-key"));
+        }
+    }
+
+    /** What etcd's manual does with a proxy, by its commands and with the addresses of a test. */
+    @Test
+    @Tag("GP-13")
+    @Tag("ME-41")
+    @Tag("SD-49")
+    @Tag("SD-50")
+    @Tag("SD-52")
+    @Tag("SD-53")
+    void examplesFromEtcdDocumentationWork() throws Exception {
+        Certificates certificates = new Certificates(members.newDirectory("keys"));
+        certificates.issue("server");
+        certificates.issue("client", "O=clients");
+        String[] server = {
+            "--cert-file=" + certificates.certificate("server"),
+            "--key-file=" + certificates.key("server"),
+            "--trusted-ca-file=" + certificates.ca()
+        };
+        Member member = members.create("m1", Binaries.quorate(), server).withTls();
+        member.addFlags("--client-cert-auth", "--peer-auto-tls").start();
+        List<String> flags =
+                new ArrayList<>(
+                        List.of(
+                                "--cacert=" + certificates.ca(),
+                                "--cert=" + certificates.certificate("client"),
+                                "--key=" + certificates.key("client"),
+                                "--resolver-prefix=___grpc_proxy_endpoint",
+                                "--resolver-ttl=60"));
+        try (ProxyProcess plain = new ProxyProcess(Binaries.quorate(), member.endpoint(), flags)) {
+            // A client without TLS reaches the members by the proxy only.
+            String memberAddress = member.endpoint().replace("https://", "");
+            assertNotEquals(
+                    0, run(memberAddress, "endpoint", "status", "--command-timeout=2s").exitCode());
+            assertTrue(
+                    etcdctl(plain.endpoint(), "endpoint", "status").startsWith(plain.endpoint()));
+            // It asks for the members, and goes on with those that it is told of.
+            String healthy = run(plain.endpoint(), "endpoint", "health", "--cluster").stdout();
+            assertTrue(healthy.startsWith(plain.endpoint() + " is healthy"), healthy);
+
+            String metricsUrl = "https://127.0.0.1:" + Member.freePort();
+            flags.addAll(List.of(server));
+            flags.add("--metrics-addr=" + metricsUrl);
+            try (ProxyProcess secure =
+                    new ProxyProcess(Binaries.quorate(), member.endpoint(), flags)) {
+                String[] list = {"member", "list"};
+                Cluster.await(
+                        () -> etcdctl(plain.endpoint(), list).lines().count() == 2,
+                        () -> ": two proxies on the list");
+                String listed = etcdctl(plain.endpoint(), list);
+                for (ProxyProcess proxy : List.of(plain, secure)) {
+                    assertTrue(listed.contains(", , " + proxy.endpoint() + ", false\n"), listed);
+                }
+                assertTrue(listed.startsWith("0, started, "), listed);
+                assertTrue(
+                        httpsGet(certificates, metricsUrl + "/metrics")
+                                .contains("\netcd_server_has_leader 1"));
+                String proxyMetrics = httpsGet(certificates, metricsUrl + "/proxy/metrics");
+                for (String name :
+                        List.of(
+                                "watchers_coalescing",
+                                "events_coalescing",
+                                "cache_keys",
+                                "cache_hits",
+                                "cache_misses")) {
+                    assertTrue(
+                            proxyMetrics.contains("\netcd_grpc_proxy_" + name + "_total 0"),
+                            proxyMetrics);
+                }
+            }
+        }
+    }
+
+    private static String httpsGet(Certificates certificates, String url) {
+        List<String> curl =
+                List.of(
+                        "curl",
+                        "-sS",
+                        "--http1.1",
+                        "--cacert",
+                        certificates.ca(),
+                        "--cert",
+                        certificates.certificate("client"),
+                        "--key",
+                        certificates.key("client"),
+                        url);
+        Exec.Result result = Exec.run(curl, Map.of(), "");
+        assertEquals(0, result.exitCode(), result::stderr);
+        return result.stdout();
+    }
+
+    private static String etcdctl(String endpoint, String... args) {
+        Exec.Result result = run(endpoint, args);
+        assertEquals(0, result.exitCode(), result::stderr);
+        return result.stdout();
+    }
+
+    private static Exec.Result run(String endpoint, String... args) {
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                Binaries.etcdctl37().toString(),
+                                "--endpoints=" + endpoint,
+                                "--command-timeout=30s"));
+        command.addAll(List.of(args));
+        return Exec.run(command, Map.of(), "");
+    }
+
+    @Test
+    @Tag("GP-04")
+    @Tag("GP-05")
+    void historyThroughProxyIsLinearizableWhileMembersAreKilled() throws Exception {
+        System.out.printf("proxy test: -Dseed=%d -Dproxy.kills=%d%n", SEED, KILLS);
+        List<Client> clients = new ArrayList<>();
+        try (FaultInjectingCluster cluster =
+                        new FaultInjectingCluster(members, "tcp", List.of("file", "file", "file"));
+                ProxyProcess proxy =
+                        new ProxyProcess(Binaries.quorate(), endpoints(cluster), List.of())) {
+            List<RegisterClient> registers = new ArrayList<>();
+            List<Thread> workers = new ArrayList<>();
+            for (int i = 1; i <= 4; i++) {
+                clients.add(proxy.client(REQUEST_TIMEOUT));
+                RegisterClient register =
+                        new RegisterClient(i, clients.getLast(), new Random(SEED + i));
+                registers.add(register);
+                workers.add(Thread.ofVirtual().start(() -> work(register)));
+            }
+            Map<WatchClient, Thread> watches = new HashMap<>();
+            for (int i = 0; i < 3; i++) {
+                clients.add(proxy.client(REQUEST_TIMEOUT));
+                WatchClient watch = new WatchClient(clients.getLast(), LAST_KEY);
+                watches.put(watch, Thread.ofVirtual().start(watch));
+            }
+            killMembers(cluster);
+            stopSignal.countDown();
+            for (Thread worker : workers) {
+                worker.join();
+            }
+            putLastKey(clients.getFirst());
+            verify(registers);
+            verify(watches);
+        } finally {
+            stopSignal.countDown();
+            clients.forEach(Client::close);
+        }
+    }
+
+    private static String endpoints(FaultInjectingCluster cluster) {
+        return cluster.nodes().stream()
+                .map(FaultInjectingCluster.Node::endpoint)
+                .collect(Collectors.joining(","));
+    }
+
+    private void work(RegisterClient register) {
+        Random delays = new Random();
+        while (!await(delays.nextInt(12))) {
+            register.runOperation();
+        }
+    }
+
+    private boolean await(long millis) {
+        try {
+            return stopSignal.await(millis, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private void killMembers(FaultInjectingCluster cluster) {
+        Random random = new Random(SEED);
+        for (int i = 0; i < KILLS; i++) {
+            await(500 + random.nextInt(1000));
+            List<FaultInjectingCluster.Node> nodes = cluster.nodes();
+            FaultInjectingCluster.Node randomNode = nodes.get(random.nextInt(nodes.size()));
+            FaultInjectingCluster.Node victim =
+                    i == 0 ? cluster.leader().orElse(randomNode) : randomNode;
+            victim.kill();
+            await(random.nextInt(1000));
+            victim.start();
+            Cluster.await(() -> victim.status().isPresent(), () -> " after a kill; seed " + SEED);
+        }
+    }
+
+    private static void putLastKey(Client client) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS);
+        while (true) {
+            try {
+                client.kv().put(LAST_KEY, "");
+                return;
+            } catch (StatusRuntimeException e) {
+                if (System.nanoTime() - deadline > 0) {
+                    throw new AssertionError("no write goes through; seed " + SEED, e);
+                }
+            }
+        }
+    }
+
+    private static void verify(List<RegisterClient> registers) {
+        Map<String, List<Operation<Input, Output>>> histories = new HashMap<>();
+        for (RegisterClient register : registers) {
+            register.histories()
+                    .forEach((key, history) ->
+                            histories.computeIfAbsent(key, k -> new ArrayList<>()).addAll(history));
+        }
+        long completed = 0;
+        for (Map.Entry<String, List<Operation<Input, Output>>> entry : histories.entrySet()) {
+            List<Operation<Input, Output>> history = RegisterModel.prune(entry.getValue());
+            completed += history.stream().filter(Operation::hasKnownOutcome).count();
+            var failure = LinearizabilityChecker.check(new RegisterModel(), history);
+            assertTrue(
+                    failure.isEmpty(),
+                    () -> "seed " + SEED + ", " + entry.getKey() + ": " + failure.get());
+        }
+        assertTrue(completed > 50, "too few answers to mean anything: " + completed);
+    }
+
+    private static void verify(Map<WatchClient, Thread> watches) throws InterruptedException {
+        for (Thread thread : watches.values()) {
+            thread.join(TimeUnit.SECONDS.toMillis(RECOVERY_SECONDS));
+            assertFalse(thread.isAlive(), "a watch did not come to the end; seed " + SEED);
+        }
+        var changes = watches.keySet().iterator().next().changes();
+        assertEquals(
+                changes.size(),
+                changes.keySet().stream().mapToLong(revision -> revision).max().orElseThrow() - 1,
+                "each revision from 2 on has its events; seed " + SEED);
+        for (WatchClient watch : watches.keySet()) {
+            assertEquals(List.of(), watch.violations(changes), () -> "seed " + SEED);
+        }
+    }
+}

@@ -1,0 +1,588 @@
+package io.quorate.e2e.security;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.ClusterGrpc;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.WatchGrpc;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.api.proto.election.ElectionGrpc;
+import io.quorate.api.proto.health.HealthGrpc;
+import io.quorate.api.proto.lock.LockGrpc;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.ProxyProcess;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.WebSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The security guarantees of docs/SECURITY.md, on every API of real processes. */
+@Timeout(300)
+final class SecurityIT {
+    private static final int TIMEOUT_SECONDS = 60;
+    private static final String OLD_REVISION = "etcdserver: revision of auth store is old";
+    private static final String PUT = "{\"key\":\"eA==\",\"value\":\"eA==\"}";
+    private static final String TXN = "{\"success\":[{\"request_put\":" + PUT + "}]}";
+
+    private static final List<MethodDescriptor<?, ?>> RPCS =
+            Stream.of(
+                            KVGrpc.getServiceDescriptor(),
+                            WatchGrpc.getServiceDescriptor(),
+                            LeaseGrpc.getServiceDescriptor(),
+                            ClusterGrpc.getServiceDescriptor(),
+                            MaintenanceGrpc.getServiceDescriptor(),
+                            AuthGrpc.getServiceDescriptor(),
+                            LockGrpc.getServiceDescriptor(),
+                            ElectionGrpc.getServiceDescriptor(),
+                            HealthGrpc.getServiceDescriptor())
+                    .flatMap(service -> service.getMethods().stream())
+                    .toList();
+
+    /** They are open to clients without credentials and ignore a token. */
+    private static final Set<String> EXEMPT =
+            Set.of(
+                    "etcdserverpb.Auth/Authenticate",
+                    "grpc.health.v1.Health/Check",
+                    "grpc.health.v1.Health/List",
+                    "grpc.health.v1.Health/Watch");
+
+    @RegisterExtension final Members members = Members.perTest();
+    private final List<AutoCloseable> resources = new ArrayList<>();
+
+    @AfterEach
+    void closeResources() throws Exception {
+        for (AutoCloseable resource : resources.reversed()) resource.close();
+    }
+
+    @Test
+    void jwtIssuedBeforeCredentialsChangedIsRejectedByEveryRpc() throws Exception {
+        Path key = Files.writeString(members.newDirectory("keys").resolve("key"), "k".repeat(32));
+        Member member =
+                members.start(
+                        "m",
+                        Binaries.quorate(),
+                        "--bcrypt-cost=4",
+                        "--auth-token=jwt,sign-method=HS256,ttl=1h,priv-key=" + key);
+        assertEquals(
+                servedRpcs(member),
+                RPCS.stream()
+                        .map(MethodDescriptor::getFullMethodName)
+                        .collect(Collectors.toCollection(TreeSet::new)));
+        enableAuth(member);
+        String root = login(member, "root", "pw");
+        addAdmin(member, "changed", root);
+        addAdmin(member, "recreated", root);
+        String changed = login(member, "changed", "pw");
+        String recreated = login(member, "recreated", "pw");
+        List<ManagedChannel> channels = List.of(channel(member.endpoint()), proxy(member));
+        List<Rpc<?, ?>> watches = new ArrayList<>();
+        for (ManagedChannel channel : channels) {
+            watches.add(new Rpc<>(channel, WatchGrpc.getWatchMethod(), "token", changed));
+            assertEquals("OK", watches.getLast().send());
+        }
+
+        ok(member, "auth/user/changepw", account("changed", "new"), root);
+        ok(member, "auth/user/delete", "{\"name\":\"recreated\"}", root);
+        addAdmin(member, "recreated", root);
+
+        for (Rpc<?, ?> watch : watches) assertContains(OLD_REVISION, watch.send(), "open stream");
+        for (String token : List.of(changed, recreated)) {
+            for (ManagedChannel channel : channels) {
+                for (MethodDescriptor<?, ?> method : RPCS) {
+                    String name = method.getFullMethodName();
+                    String result = new Rpc<>(channel, method, "token", token).send();
+                    assertEquals(
+                            !EXEMPT.contains(name),
+                            result.contains(OLD_REVISION),
+                            name + ": " + result);
+                }
+            }
+            String authorization = "Authorization: " + token;
+            for (String path : List.of("auth/user/list", "lease/grant", "maintenance/snapshot")) {
+                assertContains(OLD_REVISION, v3(member, path, "{}", token), path);
+            }
+            for (String path : List.of("ask/support", "v3/maintenance/defragment")) {
+                String response =
+                        http(
+                                member.clientPort(),
+                                "POST /console/" + path,
+                                "{}",
+                                authorization,
+                                "X-Quorate-Console: 1",
+                                "Origin: http://" + member.endpoint());
+                assertContains(OLD_REVISION, response, path);
+            }
+            assertContains(OLD_REVISION, webSocket(member, "auth/user/list", token), "WebSocket");
+            assertStatus(401, http(member.clientPort(), "GET /v2/members", "", authorization));
+            assertStatus(
+                    500, http(member.peerPort(), "POST /members/promote/1", "", authorization));
+        }
+        String fresh = login(member, "changed", "new");
+        ok(member, "kv/put", PUT, fresh);
+        assertStatus(
+                404,
+                http(member.peerPort(), "POST /members/promote/1", "", "Authorization: " + fresh));
+    }
+
+    @Test
+    void simpleTokenIsNotRevivedByReplayNorAcceptedByLaggingMember() throws Exception {
+        Cluster cluster = new Cluster(members, Binaries.quorate());
+        List<String> names = List.of("a", "b", "c");
+        for (String name : names) {
+            cluster.withMember(name, "--bcrypt-cost=4", "--election-timeout=3000");
+        }
+        Member leader = cluster.start().leader();
+        Member follower =
+                names.stream()
+                        .map(cluster::member)
+                        .filter(member -> member != leader)
+                        .findFirst()
+                        .orElseThrow();
+        enableAuth(leader);
+        String old = login(leader, "root", "pw");
+        for (String name : names) ok(cluster.member(name), "kv/range", "{\"key\":\"eA==\"}", old);
+
+        // The follower receives the request before it can learn of the password change.
+        follower.pause();
+        ok(leader, "auth/user/changepw", account("root", "new"), old);
+        try (Socket late =
+                send(
+                        follower.clientPort(),
+                        "POST /v3/auth/user/add",
+                        account("late", "pw"),
+                        "Authorization: " + old)) {
+            follower.resume();
+            assertFalse(response(late).startsWith("HTTP/1.1 200"));
+        }
+        String replayed = login(leader, "root", "new");
+        assertFalse(ok(leader, "auth/user/list", "{}", replayed).contains("late"));
+
+        follower.kill();
+        String missed = login(leader, "root", "new");
+        follower.start();
+        for (String token : List.of(old, replayed, missed)) {
+            assertContains("invalid auth token", v3(follower, "kv/put", PUT, token), token);
+        }
+        String fresh = login(leader, "root", "new");
+        for (String name : names) ok(cluster.member(name), "kv/put", PUT, fresh);
+    }
+
+    @Test
+    void unlistedOriginsChangeNothingAndEndpointsShowNoSecrets() throws Exception {
+        String secret = "sesame";
+        int metrics = Member.freePort();
+        Member member =
+                members.create(
+                                "m",
+                                Binaries.quorate(),
+                                "--discovery-service-path=/discovery",
+                                "--listen-metrics-urls=http://127.0.0.1:" + metrics,
+                                "--log-level=debug",
+                                "--discovery-password",
+                                secret,
+                                "--discovery-user=u:" + secret,
+                                "--discovery-proxy=http://u:" + secret + "@proxy.example:3128",
+                                "--initial-cluster-token=bootstrap-token")
+                        .withEnv("ETCD_ROOT_PASSWORD", secret)
+                        .withEnv("QUORATE_JAVA_OPTS", "-Dsome.password=" + secret);
+        member.start();
+        int port = member.clientPort();
+        String before = stateOf(member);
+
+        for (String origin : List.of("http://other.example", "null", "http://127.0.0.1:1", "*")) {
+            assertForbidden(member, "Origin: " + origin);
+        }
+        String rebound = "other.example:" + port;
+        assertForbidden(member, "Origin: http://" + rebound, "Host: " + rebound);
+        assertStatus(403, http(port, "GET /discovery/new", "", "Sec-Fetch-Site: cross-site"));
+        assertStatus(
+                403,
+                http(
+                        port,
+                        "GET /discovery/new",
+                        "",
+                        "User-Agent: Mozilla/5.0",
+                        "Accept-Language: en"));
+        for (ManagedChannel channel : List.of(channel(member.endpoint()), proxy(member))) {
+            for (MethodDescriptor<?, ?> method : RPCS) {
+                String result = new Rpc<>(channel, method, "origin", "http://other.example").send();
+                assertContains("this origin", result, method.getFullMethodName());
+            }
+        }
+        assertStatus(404, http(metrics, "POST /v3/kv/put", PUT, "Origin: null"));
+        assertStatus(200, http(port, "GET /health", "", "Origin: http://other.example"));
+        assertEquals(before, stateOf(member));
+
+        String own = "Origin: http://" + member.endpoint();
+        assertStatus(200, http(port, "POST /v3/kv/put", PUT));
+        assertStatus(200, http(port, "POST /v3/kv/put", PUT, own));
+        assertStatus(200, http(port, "POST /console/v3/kv/txn", TXN, own, "X-Quorate-Console: 1"));
+        assertStatus(200, http(port, "GET /discovery/new", ""));
+        assertNotEquals(before, stateOf(member));
+
+        String vars = http(port, "GET /debug/vars", "");
+        assertContains("\"--discovery-password\",\"***\"", vars, "/debug/vars");
+        for (String response :
+                List.of(
+                        vars,
+                        http(port, "GET /metrics", ""),
+                        http(metrics, "GET /metrics", ""),
+                        http(port, "GET /v2/members", ""),
+                        http(member.peerPort(), "GET /members", ""),
+                        http(
+                                port,
+                                "POST /console/ask/support",
+                                "{}",
+                                own,
+                                "X-Quorate-Console: 1"))) {
+            assertStatus(200, response);
+            assertFalse(
+                    response.contains(secret) || response.contains("bootstrap-token"), response);
+        }
+        assertStatus(404, http(port, "GET /debug/pprof/cmdline", ""));
+        assertFalse(member.log().contains(secret), member::log);
+    }
+
+    @Test
+    void listedOriginsAndConfiguredHostNamesAreAllowed() throws Exception {
+        Member member =
+                members.start(
+                        "m",
+                        Binaries.quorate(),
+                        "--cors=https://ui.example:443",
+                        "--host-whitelist=127.0.0.1,db.example");
+        int port = member.clientPort();
+        String listed = "Origin: https://ui.example";
+        String response = http(port, "POST /v3/kv/put", PUT, listed);
+        assertStatus(200, response);
+        assertContains("Access-Control-Allow-Origin: https://ui.example\r\n", response, "CORS");
+        assertStatus(201, http(port, "PUT /v2/keys/a?value=1", "", listed));
+        assertEquals(
+                "OK",
+                new Rpc<>(
+                                channel(member.endpoint()),
+                                KVGrpc.getPutMethod(),
+                                "origin",
+                                "https://ui.example")
+                        .send());
+        assertStatus(
+                200,
+                http(
+                        port,
+                        "POST /v3/kv/put",
+                        PUT,
+                        "Origin: http://db.example",
+                        "Host: db.example"));
+        for (String similar :
+                List.of("http://ui.example", "https://ui.example:444", "https://ui.example.org")) {
+            assertStatus(403, http(port, "POST /v3/kv/put", PUT, "Origin: " + similar));
+        }
+        assertStatus(
+                403, http(port, "POST /console/v3/kv/txn", TXN, listed, "X-Quorate-Console: 1"));
+    }
+
+    @Test
+    void explicitWildcardListsAllOriginsExceptForTheConsole() throws Exception {
+        int port = members.start("m", Binaries.quorate(), "--cors=*").clientPort();
+        String origin = "Origin: https://any.example";
+        assertStatus(200, http(port, "POST /v3/kv/put", PUT, origin));
+        assertStatus(
+                403, http(port, "POST /console/v3/kv/txn", TXN, origin, "X-Quorate-Console: 1"));
+    }
+
+    private static void assertForbidden(Member member, String... headers) throws IOException {
+        int port = member.clientPort();
+        for (String request :
+                List.of(
+                        "POST /v3/kv/txn",
+                        "POST /v3beta/kv/txn",
+                        "POST /v3/auth/enable",
+                        "POST /v3/lock/lock",
+                        "POST /v3/election/campaign",
+                        "POST /v2/keys/queue?value=1",
+                        "PUT /v2/keys/a?value=1",
+                        "GET /v2/keys/",
+                        "POST /v2/members",
+                        "PUT /v2/auth/enable",
+                        "POST /console/v3/kv/txn",
+                        "POST /discovery/new",
+                        "GET /discovery/new",
+                        "POST /debug/vars")) {
+            String body = request.startsWith("GET") ? "" : TXN;
+            assertStatus(
+                    403,
+                    http(
+                            port,
+                            request,
+                            body,
+                            with(headers, "Content-Type: text/plain", "X-Quorate-Console: 1")));
+        }
+        String[] handshake =
+                with(
+                        headers,
+                        "Connection: Upgrade",
+                        "Upgrade: websocket",
+                        "Sec-WebSocket-Version: 13",
+                        "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==");
+        try (Socket socket = send(port, "GET /v3/kv/put", "", handshake)) {
+            assertStatus(403, new String(socket.getInputStream().readNBytes(12), UTF_8));
+        }
+        for (String request : List.of("POST /members/promote/1", "POST /leases")) {
+            assertStatus(403, http(member.peerPort(), request, "", headers));
+        }
+    }
+
+    /** The v3 revision and the v2 index. */
+    private static String stateOf(Member member) throws IOException {
+        String both =
+                ok(member, "kv/range", "{\"key\":\"eA==\"}", "")
+                        + http(member.clientPort(), "GET /v2/keys/", "");
+        List<String> found =
+                Pattern.compile("(?i)\"revision\":\"\\d+|X-Etcd-Index: \\d+")
+                        .matcher(both)
+                        .results()
+                        .map(match -> match.group())
+                        .toList();
+        assertEquals(2, found.size(), both);
+        return found.toString();
+    }
+
+    /** A member has metrics for every RPC that it serves. */
+    private static Set<String> servedRpcs(Member member) throws IOException {
+        return Pattern.compile(
+                        "grpc_server_started_total\\{grpc_method=\"(\\w+)\",grpc_service=\"([\\w.]+)\"")
+                .matcher(
+                        new String(
+                                URI.create("http://" + member.endpoint() + "/metrics")
+                                        .toURL()
+                                        .openStream()
+                                        .readAllBytes(),
+                                UTF_8))
+                .results()
+                .map(match -> match.group(2) + "/" + match.group(1))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    // ---- gRPC
+
+    private ManagedChannel channel(String endpoint) {
+        ManagedChannel channel = NettyChannelBuilder.forTarget(endpoint).usePlaintext().build();
+        resources.add(channel::shutdownNow);
+        return channel;
+    }
+
+    /** Without an advertised URL, because the proxy would then answer MemberList itself. */
+    private ManagedChannel proxy(Member member) {
+        var proxy =
+                new ProxyProcess(
+                        Binaries.quorate(), member.endpoint(), List.of("--advertise-client-url="));
+        resources.add(proxy);
+        return channel(proxy.endpoint());
+    }
+
+    /** An RPC of any type, with one metadata entry. */
+    private static final class Rpc<Q, A> extends ClientCall.Listener<A> {
+        private final MethodDescriptor<Q, A> method;
+        private final ClientCall<Q, A> call;
+        private final BlockingQueue<String> results = new LinkedBlockingQueue<>();
+
+        Rpc(ManagedChannel channel, MethodDescriptor<Q, A> method, String name, String value) {
+            this.method = method;
+            this.call = channel.newCall(method, CallOptions.DEFAULT);
+            var metadata = new Metadata();
+            metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
+            call.start(this, metadata);
+            call.request(Integer.MAX_VALUE);
+        }
+
+        /** Sends a well-formed request; returns "OK" or why it was rejected. */
+        String send() throws InterruptedException {
+            var marshaller =
+                    (MethodDescriptor.PrototypeMarshaller<Q>) method.getRequestMarshaller();
+            Message request = wellFormed(((Message) marshaller.getMessagePrototype()).toBuilder());
+            call.sendMessage(marshaller.getMessageClass().cast(request));
+            if (method.getType().clientSendsOneMessage()) call.halfClose();
+            return String.valueOf(results.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        }
+
+        private static Message wellFormed(Message.Builder request) {
+            for (FieldDescriptor field : request.getDescriptorForType().getFields()) {
+                switch (field.getName()) {
+                    case "key", "name", "user", "role" ->
+                            request.setField(
+                                    field,
+                                    field.getType() == FieldDescriptor.Type.BYTES
+                                            ? ByteString.copyFromUtf8("x")
+                                            : "x");
+                    case "peerURLs" -> request.addRepeatedField(field, "http://127.0.0.1:9");
+                    case "leader", "create_request", "perm" ->
+                            request.setField(field, wellFormed(request.newBuilderForField(field)));
+                    default -> {}
+                }
+            }
+            return request.build();
+        }
+
+        @Override
+        public void onMessage(A response) {
+            results.add(
+                    response instanceof WatchResponse watch && watch.getCanceled()
+                            ? watch.getCancelReason()
+                            : "OK");
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            results.add(status.toString());
+        }
+    }
+
+    // ---- HTTP
+
+    private static void enableAuth(Member member) throws IOException {
+        ok(member, "auth/role/add", "{\"name\":\"root\"}", "");
+        addAdmin(member, "root", "");
+        ok(member, "auth/enable", "{}", "");
+    }
+
+    private static void addAdmin(Member member, String name, String token) throws IOException {
+        ok(member, "auth/user/add", account(name, "pw"), token);
+        ok(member, "auth/user/grant", "{\"user\":\"" + name + "\",\"role\":\"root\"}", token);
+    }
+
+    private static String account(String name, String password) {
+        return "{\"name\":\"%s\",\"password\":\"%s\"}".formatted(name, password);
+    }
+
+    private static String login(Member member, String name, String password) throws IOException {
+        return ok(member, "auth/authenticate", account(name, password), "")
+                .replaceAll("(?s).*\"token\": ?\"([^\"]*)\".*", "$1");
+    }
+
+    private static String ok(Member member, String path, String body, String token)
+            throws IOException {
+        String response = v3(member, path, body, token);
+        assertStatus(200, response);
+        return response;
+    }
+
+    private static String v3(Member member, String path, String body, String token)
+            throws IOException {
+        String[] headers =
+                token.isEmpty() ? new String[0] : new String[] {"Authorization: " + token};
+        return http(member.clientPort(), "POST /v3/" + path, body, headers);
+    }
+
+    private static String webSocket(Member member, String path, String token) throws Exception {
+        CompletableFuture<String> message = new CompletableFuture<>();
+        var listener =
+                new WebSocket.Listener() {
+                    private final StringBuilder text = new StringBuilder();
+
+                    @Override
+                    public CompletionStage<?> onText(
+                            WebSocket socket, CharSequence data, boolean last) {
+                        text.append(data);
+                        if (last) message.complete(text.toString());
+                        socket.request(1);
+                        return null;
+                    }
+                };
+        HttpClient client = HttpClient.newHttpClient();
+        try {
+            URI url = URI.create("ws://" + member.endpoint() + "/v3/" + path);
+            client.newWebSocketBuilder()
+                    .subprotocols("Bearer", token)
+                    .buildAsync(url, listener)
+                    .join()
+                    .sendText("{}", true)
+                    .join();
+            return message.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        } finally {
+            client.shutdownNow();
+        }
+    }
+
+    /** Returns the whole response. The JDK's client would not send a Host header of our choice. */
+    private static String http(int port, String request, String body, String... headers)
+            throws IOException {
+        try (Socket socket = send(port, request, body, headers)) {
+            return response(socket);
+        }
+    }
+
+    private static Socket send(int port, String request, String body, String... headers)
+            throws IOException {
+        String fields = Stream.of(headers).map(line -> line + "\r\n").collect(Collectors.joining());
+        if (!fields.contains("Host: ")) fields += "Host: 127.0.0.1:" + port + "\r\n";
+        if (!fields.contains("Connection: ")) fields += "Connection: close\r\n";
+        String message =
+                "%s HTTP/1.1\r\n%sContent-Length: %d\r\n\r\n%s"
+                        .formatted(request, fields, body.length(), body);
+        var socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        socket.setSoTimeout(TIMEOUT_SECONDS * 1000);
+        socket.getOutputStream().write(message.getBytes(UTF_8));
+        return socket;
+    }
+
+    private static String response(Socket socket) throws IOException {
+        return new String(socket.getInputStream().readAllBytes(), UTF_8);
+    }
+
+    private static String[] with(String[] headers, String... more) {
+        return Stream.concat(Stream.of(headers), Stream.of(more)).toArray(String[]::new);
+    }
+
+    private static void assertStatus(int status, String response) {
+        assertTrue(
+                response.startsWith("HTTP/1.1 " + status), "expected " + status + ": " + response);
+    }
+
+    private static void assertContains(String expected, String actual, String label) {
+        assertTrue(actual.contains(expected), label + ": " + actual);
+    }
+}

@@ -1,0 +1,466 @@
+package io.quorate.e2e.security;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.dns.testing.FakeNameServer;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Certificates;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Clusters of processes with TLS by etcd's flags, and the real etcdctl. */
+@Timeout(300)
+final class TlsIT {
+    @RegisterExtension final Members members = Members.perTest();
+
+    @ParameterizedTest
+    @ValueSource(strings = {"tcp", "http2"})
+    @Tag("TL-01")
+    @Tag("TL-02")
+    @Tag("TL-04")
+    @Tag("TL-20")
+    @Tag("FL-56")
+    @Tag("FL-57")
+    @Tag("FL-61")
+    @Tag("FL-63")
+    @Tag("FL-64")
+    @Tag("FL-66")
+    @Tag("HT-21")
+    @Tag("SD-09")
+    void mutualTlsRejectsUntrustedClientsAndPeers(String transport) throws Exception {
+        Certificates trusted = new Certificates(members.newDirectory("ours"));
+        trusted.issue("server");
+        trusted.issue("client");
+        Certificates untrusted = new Certificates(members.newDirectory("theirs"));
+        untrusted.issue("stranger");
+        String[] flags = flags(trusted, "server", transport);
+        Cluster cluster =
+                new Cluster(members, Binaries.quorate())
+                        .withTls(
+                                "--cacert=" + trusted.ca(),
+                                "--cert=" + trusted.certificate("client"),
+                                "--key=" + trusted.key("client"))
+                        .withMember("a", flags)
+                        .withMember("b", flags)
+                        .withMember("c", flags)
+                        .start();
+        cluster.put("key", "value");
+        for (String name : new String[] {"a", "b", "c"}) {
+            assertEquals("value", cluster.get(cluster.member(name), "key"));
+        }
+        Exec.Result status = cluster.etcdctl("endpoint", "status", "--cluster", "-w", "table");
+        assertEquals(3, count("https://127.0.0.1", status.stdout()), status::stderr);
+
+        Member a = cluster.member("a");
+        String trust = "--cacert=" + trusted.ca();
+        assertClientRejected(a, "https://", trust);
+        assertClientRejected(
+                a,
+                "https://",
+                trust,
+                "--cert=" + untrusted.certificate("stranger"),
+                "--key=" + untrusted.key("stranger"));
+        assertClientRejected(a, "https://", "--cacert=" + untrusted.ca());
+        assertClientRejected(a, "http://");
+        a.awaitLog("rejected connection on client endpoint");
+        a.awaitLog("x509: certificate signed by unknown authority");
+        a.awaitLog("the certificate is \\\"CN=stranger\\\"");
+        a.awaitLog("serving client traffic securely");
+
+        // A member of strangers is not let in, and learns nothing.
+        Member untrustedMember =
+                members.create("d", Binaries.quorate(), flags(untrusted, "stranger", transport))
+                        .asClusterMember()
+                        .withTls();
+        untrustedMember
+                .addFlags("--name", "d", "--initial-cluster-state", "existing")
+                .addFlags(
+                        "--initial-cluster",
+                        "a=" + a.peerUrl() + ",d=" + untrustedMember.peerUrl());
+        untrustedMember.launch();
+        assertEquals(1, untrustedMember.awaitExit(), untrustedMember::diagnostics);
+        assertTrue(
+                untrustedMember.log().contains("cannot fetch cluster info"),
+                untrustedMember::diagnostics);
+        a.awaitLog("rejected connection on peer endpoint");
+
+        // Nor is a member that comes without TLS; it is told what to do.
+        Member plain =
+                members.create("e", Binaries.quorate(), "--transport=" + transport)
+                        .asClusterMember();
+        String plaintextUrl = a.peerUrl().replace("https", "http");
+        plain.addFlags(
+                "--name", "e", "--initial-cluster", "a=" + plaintextUrl + ",e=" + plain.peerUrl());
+        CompletableFuture<String> mismatchLogged =
+                plain.whenLogged("is answered with TLS; use https");
+        plain.launch();
+        plain.await(mismatchLogged);
+    }
+
+    /** A member is a client of its peers as well, which people forget. */
+    @ParameterizedTest
+    @ValueSource(strings = {"tcp", "http2"})
+    @Tag("TL-20")
+    void bothPeersLogWhyCertificateIsRejected(String transport) throws Exception {
+        Certificates trusted = new Certificates(members.newDirectory("ours"));
+        trusted.issue("good");
+        trusted.issue("narrow", "CN=narrow", "serverAuth");
+        Member a = members.create("a", Binaries.quorate(), flags(trusted, "good", transport));
+        Member b = members.create("b", Binaries.quorate(), flags(trusted, "narrow", transport));
+        String cluster = "a=" + a.asClusterMember().withTls().peerUrl();
+        cluster += ",b=" + b.asClusterMember().withTls().peerUrl();
+        CompletableFuture<String> serverLogged =
+                a.whenLogged("x509: certificate specifies an incompatible");
+        CompletableFuture<String> clientLogged =
+                b.whenLogged("does not take this member's certificate");
+        for (Member member : List.of(a, b)) {
+            member.addFlags("--name", member.name(), "--initial-cluster", cluster).launch();
+        }
+        a.await(serverLogged);
+        assertTrue(serverLogged.join().contains("CN=narrow"), serverLogged::join);
+        b.await(clientLogged);
+    }
+
+    /** Nobody says whom to trust, so any authority could have signed a certificate for a host. */
+    @Test
+    @Tag("DN-07")
+    @Tag("SD-20")
+    void srvDiscoveredPeerCertificateMustMatchDomain() throws Exception {
+        Certificates certificates = new Certificates(members.newDirectory("keys"));
+        certificates.issueForDomain("example.com", "inside");
+        certificates.issueForDomain("example.org", "outside");
+        Member a = members.create("a", Binaries.quorate()).asClusterMember().withTls();
+        Member b = members.create("b", Binaries.quorate()).asClusterMember().withTls();
+        try (FakeNameServer dns = new FakeNameServer(Map.of())) {
+            dns.addHost("localhost", "127.0.0.1")
+                    .serve(
+                            "_etcd-server-ssl._tcp.example.com",
+                            new FakeNameServer.Service(0, 0, a.peerPort(), "localhost"),
+                            new FakeNameServer.Service(0, 0, b.peerPort(), "localhost"));
+            for (Member member : List.of(a, b)) {
+                member.addFlags(
+                                "--name",
+                                member.name(),
+                                "--auto-tls",
+                                "--discovery-srv=example.com")
+                        .addFlags("--discovery-setting=dns.name-server=" + dns.url())
+                        .withEnv("QUORATE_JAVA_OPTS", certificates.jvmOptions());
+            }
+            CompletableFuture<String> rejected =
+                    a.whenLogged("rejected connection on peer endpoint");
+            withPeerCertificate(certificates, "outside", a).launch();
+            withPeerCertificate(certificates, "inside", b).launch();
+            a.await(rejected);
+            assertTrue(rejected.join().contains("\"server-name\":\"example.com\""), rejected::join);
+
+            a.kill();
+            CompletableFuture<String> ready = b.whenReady();
+            withPeerCertificate(certificates, "inside", a).start();
+            b.await(ready);
+        }
+    }
+
+    private static Member withPeerCertificate(
+            Certificates certificates, String name, Member member) {
+        return member.addFlags(
+                "--peer-cert-file=" + certificates.certificate(name),
+                "--peer-key-file=" + certificates.key(name));
+    }
+
+    /**
+     * With verified certificates a client needs no password; with one it is the user that the
+     * password belongs to.
+     */
+    @Test
+    @Tag("SE-104")
+    @Tag("SE-106")
+    void certificateCommonNameAuthenticatesUser() throws Exception {
+        Certificates trusted = new Certificates(members.newDirectory("ours"));
+        for (String name : List.of("server", "root", "alice", "nobody")) trusted.issue(name);
+        Path audit = members.newDirectory("audit").resolve("audit.log");
+        List<String> flags = new ArrayList<>(List.of(flags(trusted, "server", "tcp")));
+        flags.add("--audit-log=" + audit);
+        Cluster cluster =
+                new Cluster(members, Binaries.quorate())
+                        .withTls()
+                        .withMember("a", flags.toArray(String[]::new))
+                        .start();
+        Member member = cluster.member("a");
+        runAs("root", trusted, cluster, member, "user", "add", "root:secret");
+        runAs("root", trusted, cluster, member, "user", "add", "alice", "--no-password");
+        runAs("root", trusted, cluster, member, "user", "grant-role", "root", "root");
+        runAs("root", trusted, cluster, member, "role", "add", "hers");
+        runAs(
+                "root",
+                trusted,
+                cluster,
+                member,
+                "role",
+                "grant-permission",
+                "hers",
+                "readwrite",
+                "hers");
+        runAs("root", trusted, cluster, member, "user", "grant-role", "alice", "hers");
+        runAs("nobody", trusted, cluster, member, "put", "before", "auth");
+        runAs("root", trusted, cluster, member, "auth", "enable");
+
+        runAs("alice", trusted, cluster, member, "put", "hers", "value");
+        assertEquals(
+                "value\n",
+                runAs("alice", trusted, cluster, member, "get", "hers", "--print-value-only")
+                        .stdout());
+        runAs("root", trusted, cluster, member, "put", "roots", "value");
+        assertDenied(
+                "permission denied", "alice", trusted, cluster, member, "put", "roots", "other");
+        assertDenied("permission denied", "alice", trusted, cluster, member, "user", "list");
+        assertDenied("permission denied", "nobody", trusted, cluster, member, "get", "hers");
+        runAs("alice", trusted, cluster, member, "put", "roots", "other", "--user=root:secret");
+        assertDenied(
+                "authentication failed",
+                "root",
+                trusted,
+                cluster,
+                member,
+                "put",
+                "roots",
+                "third",
+                "--user=root:wrong");
+        member.stop();
+        String auditLog = Files.readString(audit);
+        assertTrue(auditLog.contains("\"user\":\"alice\",\"certificate\":\"alice\""), auditLog);
+        // A password counts before the certificate, which is told all the same.
+        assertTrue(auditLog.contains("\"user\":\"root\",\"certificate\":\"alice\""), auditLog);
+        assertFalse(auditLog.contains("secret") || auditLog.contains("wrong"), auditLog);
+    }
+
+    private static Exec.Result runAs(
+            String name,
+            Certificates certificates,
+            Cluster cluster,
+            Member member,
+            String... args) {
+        Exec.Result result = etcdctlAs(name, certificates, cluster, member, args);
+        assertEquals(0, result.exitCode(), () -> result.stderr() + member.diagnostics());
+        return result;
+    }
+
+    private static void assertDenied(
+            String expected,
+            String name,
+            Certificates certificates,
+            Cluster cluster,
+            Member member,
+            String... args) {
+        Exec.Result result = etcdctlAs(name, certificates, cluster, member, args);
+        assertNotEquals(0, result.exitCode());
+        assertTrue(result.stderr().contains(expected), result::stderr);
+    }
+
+    private static Exec.Result etcdctlAs(
+            String name,
+            Certificates certificates,
+            Cluster cluster,
+            Member member,
+            String... args) {
+        List<String> all = new ArrayList<>(List.of(args));
+        all.add("--cacert=" + certificates.ca());
+        all.add("--cert=" + certificates.certificate(name));
+        all.add("--key=" + certificates.key(name));
+        return cluster.etcdctlAt(member, all.toArray(String[]::new));
+    }
+
+    /**
+     * etcd's gateway would make every call as the user of its own certificate, and refuses clients
+     * whose certificate names one.
+     */
+    @Test
+    @Tag("GW-14")
+    @Tag("TL-14")
+    void jsonGatewayRejectsCommonNameWhileAuthIsEnabled() throws Exception {
+        Certificates certificates = new Certificates(members.newDirectory("keys"));
+        certificates.issue("server", "O=servers");
+        certificates.issue("alice");
+        certificates.issue("nameless", "O=clients");
+        List<List<String>> transcripts = new ArrayList<>();
+        for (Path server : List.of(Binaries.etcd37(), Binaries.quorate())) {
+            Member member =
+                    members.create(
+                                    "member",
+                                    server,
+                                    "--cert-file=" + certificates.certificate("server"),
+                                    "--key-file=" + certificates.key("server"),
+                                    "--peer-auto-tls",
+                                    "--client-cert-auth",
+                                    "--trusted-ca-file=" + certificates.ca())
+                            .withTls();
+            member.start();
+            List<String> transcript = new ArrayList<>();
+            transcripts.add(transcript);
+            String root = "{\"name\":\"root\",\"password\":\"pw\"}";
+            String put = "{\"key\":\"aw==\"}";
+            transcript.add(json("alice", certificates, member, "kv/put", put));
+            json("alice", certificates, member, "auth/user/add", root);
+            json("alice", certificates, member, "auth/role/add", "{\"name\":\"root\"}");
+            json(
+                    "alice",
+                    certificates,
+                    member,
+                    "auth/user/grant",
+                    "{\"user\":\"root\",\"role\":\"root\"}");
+            transcript.add(json("alice", certificates, member, "auth/enable", "{}"));
+            transcript.add(json("alice", certificates, member, "auth/authenticate", root));
+            transcript.add(json("nameless", certificates, member, "kv/put", put));
+            String token =
+                    json("nameless", certificates, member, "auth/authenticate", root)
+                            .replaceAll("(?s).*\"token\": ?\"([^\"]*)\".*", "$1");
+            transcript.add(
+                    json(
+                            "nameless",
+                            certificates,
+                            member,
+                            "kv/put",
+                            put,
+                            "Authorization: " + token));
+        }
+        transcripts.forEach(transcript ->
+                transcript.replaceAll(response ->
+                        response.replaceAll("\"\\w+_(id|term)\": ?\"\\d+\"|(?<=,) ", "")));
+        assertEquals(transcripts.getFirst(), transcripts.getLast());
+        assertTrue(
+                transcripts.getLast().get(2).startsWith("CommonName of client"),
+                transcripts::toString);
+    }
+
+    private static String json(
+            String name,
+            Certificates certificates,
+            Member member,
+            String call,
+            String body,
+            String... headers) {
+        List<String> command = new ArrayList<>(List.of("curl", "-s", "-d", body));
+        command.addAll(List.of("--cacert", certificates.ca(), "-w", " %{http_code}"));
+        command.addAll(
+                List.of("--cert", certificates.certificate(name), "--key", certificates.key(name)));
+        for (String header : headers) command.addAll(List.of("-H", header));
+        command.add(member.endpoint() + "/v3/" + call);
+        return Exec.run(command, Map.of(), "").stdout();
+    }
+
+    private static String[] flags(Certificates authority, String name, String transport) {
+        String certificate = authority.certificate(name);
+        return new String[] {
+            "--transport=" + transport,
+            "--cert-file=" + certificate,
+            "--key-file=" + authority.key(name),
+            "--client-cert-auth",
+            "--trusted-ca-file=" + authority.ca(),
+            "--peer-cert-file=" + certificate,
+            "--peer-key-file=" + authority.key(name),
+            "--peer-client-cert-auth",
+            "--peer-trusted-ca-file=" + authority.ca()
+        };
+    }
+
+    private static void assertClientRejected(Member member, String scheme, String... flags) {
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                Binaries.etcdctl37().toString(),
+                                "--endpoints=" + scheme + "127.0.0.1:" + member.clientPort()));
+        command.addAll(List.of(flags));
+        command.addAll(List.of("get", "key", "--command-timeout=2s", "--dial-timeout=2s"));
+        Exec.Result result = Exec.run(command, Map.of(), "");
+        assertNotEquals(0, result.exitCode(), () -> result.stdout() + member.diagnostics());
+        assertEquals("", result.stdout());
+    }
+
+    private static int count(String text, String in) {
+        Matcher matcher = Pattern.compile(Pattern.quote(text)).matcher(in);
+        int count = 0;
+        while (matcher.find()) count++;
+        return count;
+    }
+
+    @Test
+    @Tag("TL-07")
+    @Tag("TL-08")
+    @Tag("TL-09")
+    @Tag("FL-62")
+    @Tag("FL-69")
+    @Tag("SD-10")
+    void autoTlsCertificatesPersistAndReloadWithoutRestart() throws Exception {
+        Cluster cluster =
+                new Cluster(members, Binaries.quorate())
+                        .withTls("--insecure-transport=false", "--insecure-skip-tls-verify")
+                        .withMember("a", "--auto-tls", "--peer-auto-tls")
+                        .withMember("b", "--auto-tls", "--peer-auto-tls")
+                        .withMember("c", "--auto-tls", "--peer-auto-tls")
+                        .start();
+        cluster.put("key", "value");
+        Member a = cluster.member("a");
+        // To skip the verification is to ask for TLS, without any other flag.
+        List<String> get =
+                List.of(
+                        Binaries.quorateEtcdctl().toString(),
+                        "--endpoints=" + a.endpoint(),
+                        "--insecure-skip-tls-verify",
+                        "--dial-timeout=60s",
+                        "--command-timeout=60s",
+                        "get",
+                        "key");
+        assertEquals("key\nvalue\n", Exec.run(get, Map.of(), "").stdout());
+        Path fixtures = a.dataDir().resolve("fixtures/client");
+        byte[] generated = Files.readAllBytes(fixtures.resolve("cert.pem"));
+        a.stop();
+        a.start();
+        assertTrue(Arrays.equals(generated, Files.readAllBytes(fixtures.resolve("cert.pem"))));
+        List<String> trusting =
+                List.of(
+                        Binaries.etcdctl37().toString(),
+                        "--endpoints=" + a.endpoint(),
+                        "--cacert=" + fixtures.resolve("cert.pem"),
+                        "--command-timeout=30s",
+                        "get",
+                        "key",
+                        "--print-value-only");
+        assertEquals("value", Exec.run(trusting, Map.of(), "").stdout().strip());
+        Certificates renewed = new Certificates(members.newDirectory("renewed"));
+        renewed.issue("server");
+        Files.copy(
+                Path.of(renewed.certificate("server")),
+                fixtures.resolve("cert.pem"),
+                StandardCopyOption.REPLACE_EXISTING);
+        Files.copy(
+                Path.of(renewed.key("server")),
+                fixtures.resolve("key.pem"),
+                StandardCopyOption.REPLACE_EXISTING);
+        List<String> withNewTrust = new ArrayList<>(trusting);
+        withNewTrust.set(2, "--cacert=" + renewed.ca());
+        Exec.Result result = Exec.run(withNewTrust, Map.of(), "");
+        assertEquals("value", result.stdout().strip(), () -> result.stderr() + a.diagnostics());
+    }
+}

@@ -1,0 +1,104 @@
+package io.quorate.e2e.security;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Certificates;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** No byte is lost on a TLS client connection: not the first write, and not at a key update. */
+@Timeout(300)
+final class TlsTransferIT {
+    /** About 1 MB, far above the 64 KiB that a client may send before the server's SETTINGS. */
+    private static final String VALUE =
+            IntStream.range(0, 150_000)
+                    .mapToObj(Integer::toString)
+                    .collect(Collectors.joining(","));
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private Certificates certificates;
+    private Member member;
+
+    @Test
+    void grpcOnlyPortTransfersLargeValuesForTheCertificateUser() throws Exception {
+        create().addFlags("--listen-client-http-urls=https://127.0.0.1:" + Member.freePort())
+                .start();
+        assertRoundTrip();
+        etcdctl("", "user", "add", "root", "--no-password");
+        etcdctl("", "user", "grant-role", "root", "root");
+        etcdctl("", "auth", "enable");
+        assertRoundTrip();
+        assertNoReverseLookup();
+    }
+
+    /** A reverse DNS lookup would delay every handshake; here it would log "localhost". */
+    private void assertNoReverseLookup() throws IOException {
+        try (Socket plain = new Socket("127.0.0.1", member.clientPort())) {
+            plain.getOutputStream().write("GET / HTTP/1.1\r\n".getBytes(StandardCharsets.US_ASCII));
+            member.awaitLog("\"remote-addr\":\"127.0.0.1:" + plain.getLocalPort() + '"');
+        }
+    }
+
+    /** The JDK updates its keys every 128 GiB by default; this member does every 128 KiB. */
+    @Test
+    void responsesSurviveKeyUpdates() throws Exception {
+        Path security = members.newDirectory("security").resolve("java.security");
+        Files.writeString(
+                security,
+                "jdk.tls.keyLimits=AES/GCM/NoPadding KeyUpdate 2^17,"
+                        + " ChaCha20-Poly1305 KeyUpdate 2^17\n");
+        create().withEnv("QUORATE_JAVA_OPTS", "-Djava.security.properties=" + security).start();
+        assertRoundTrip();
+    }
+
+    private Member create() throws Exception {
+        certificates = new Certificates(members.newDirectory("certificates"));
+        certificates.issue("root");
+        member =
+                members.create("tls", Binaries.quorate(), "--client-cert-auth", "--peer-auto-tls")
+                        .withTls()
+                        .addFlags("--cert-file=" + certificates.certificate("root"))
+                        .addFlags("--key-file=" + certificates.key("root"))
+                        .addFlags("--trusted-ca-file=" + certificates.ca());
+        return member;
+    }
+
+    private void assertRoundTrip() {
+        etcdctl(VALUE, "put", "key");
+        String read = etcdctl("", "get", "key", "--print-value-only").strip();
+        assertTrue(VALUE.equals(read), "read " + read.length() + " of " + VALUE.length());
+    }
+
+    private String etcdctl(String stdin, String... arguments) {
+        List<String> command = new ArrayList<>();
+        command.add(Binaries.etcdctl37().toString());
+        command.add("--endpoints=" + member.endpoint());
+        command.add("--cacert=" + certificates.ca());
+        command.add("--cert=" + certificates.certificate("root"));
+        command.add("--key=" + certificates.key("root"));
+        command.addAll(List.of("--dial-timeout=30s", "--command-timeout=30s"));
+        command.addAll(List.of(arguments));
+        Exec.Result result = Exec.run(command, Map.of(), stdin);
+        assertEquals(0, result.exitCode(), result::stderr);
+        return result.stdout();
+    }
+}

@@ -1,0 +1,96 @@
+package io.quorate.e2e.v2;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Certificates;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** What the v2 API does at a follower, and for clients with certificates; asked by curl. */
+@Timeout(300)
+final class V2ClusterIT {
+    @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    @Tag("V2-55")
+    @Tag("VM-14")
+    void followerAcceptsWritesAndRejectsLeaderStats() {
+        Cluster cluster =
+                new Cluster(members, Binaries.quorate()).withMember("a").withMember("b").start();
+        // The leader may change at any time.
+        cluster.await(() -> {
+            String follower = cluster.otherThan(cluster.leader()).endpoint();
+            return curl(follower + "/v2/keys/q", "-d", "value=1").endsWith(" 201")
+                    && curl(follower + "/v2/stats/leader")
+                            .equals("{\"message\":\"not current leader\"} 403");
+        });
+    }
+
+    @Test
+    @Tag("VA-12")
+    void certificateCommonNameAuthenticatesUser() throws Exception {
+        Certificates certificates = new Certificates(members.newDirectory("keys"));
+        certificates.issue("root");
+        certificates.issue("other");
+        Member member =
+                members.create("m1", Binaries.quorate(), "--peer-auto-tls", "--client-cert-auth")
+                        .addFlags(
+                                "--cert-file=" + certificates.certificate("other"),
+                                "--key-file=" + certificates.key("other"))
+                        .addFlags("--trusted-ca-file=" + certificates.ca())
+                        .withTls();
+        member.start();
+        String api = member.endpoint() + "/v2";
+        assertEquals(
+                201,
+                put(
+                        certificates,
+                        "root",
+                        api + "/auth/users/root",
+                        "{\"user\":\"root\",\"password\":\"p\"}"));
+        assertEquals(200, put(certificates, "root", api + "/auth/enable", ""));
+        for (String key : List.of("/keys/plain", "/keys/with%20escape")) {
+            assertEquals(401, put(certificates, "other", api + key, "value=1"));
+            assertEquals(201, put(certificates, "root", api + key, "value=1"));
+        }
+    }
+
+    /** The status of the answer. */
+    private static int put(Certificates certificates, String user, String url, String body) {
+        String response =
+                curl(
+                        url,
+                        "-XPUT",
+                        "-d",
+                        body,
+                        "--cacert",
+                        certificates.ca(),
+                        "--cert",
+                        certificates.certificate(user),
+                        "--key",
+                        certificates.key(user));
+        return Integer.parseInt(response.substring(response.lastIndexOf(' ') + 1));
+    }
+
+    /** The body, a blank, and the status. */
+    private static String curl(String... args) {
+        List<String> command =
+                new ArrayList<>(List.of("curl", "-sS", "--noproxy", "*", "-w", " %{http_code}"));
+        command.addAll(List.of(args));
+        Exec.Result result = Exec.run(command, Map.of(), "");
+        assertEquals(0, result.exitCode(), result::stderr);
+        return result.stdout();
+    }
+}

@@ -1,0 +1,313 @@
+package io.quorate.e2e.v2;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.RawHttpConnection;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Sends the same random requests to the v2 API of our server and of a real etcd 3.4, and compares
+ * all answers, all events that are waited for, and what the servers count.
+ *
+ * <p>{@code -Dseed=N} replays a run, {@code -Dv2.requests=N} sets its length.
+ */
+@Timeout(3600)
+final class V2DifferentialIT {
+    private static final int REQUESTS = Integer.getInteger("v2.requests", 4000);
+    private static final int CHECKPOINT_EVERY = 250;
+    private static final int EXPIRY_EVERY = 2000;
+    private static final int HISTORY_SIZE = 12;
+    private static final Pattern CODE = Pattern.compile("\"errorCode\":(\\d+)");
+    private static final int MAX_DIFFERENCES = Integer.getInteger("v2.differences", 5);
+
+    /** Both servers advertise it, so that both have the same ids; nobody dials it. */
+    private static final String PEER_URL = "http://127.0.0.1:2380";
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private final long seed = Long.getLong("seed", System.nanoTime());
+    private final V2RequestGenerator generator = new V2RequestGenerator(seed);
+    private final Deque<String> recent = new ArrayDeque<>();
+    private final List<String> differences = new ArrayList<>();
+    private final List<WatchPair> watches = new ArrayList<>();
+
+    /** How many answers of each kind there were: a run that met refusals only shows it here. */
+    private final Map<String, Integer> outcomeCounts = new TreeMap<>();
+
+    private Server etcd;
+    private Server quorate;
+    private long index;
+
+    /** A server and the connection to it. */
+    private static final class Server {
+        private final Member member;
+        private RawHttpConnection connection;
+
+        Server(Member member) throws IOException {
+            this.member = member;
+            this.connection = new RawHttpConnection(member.clientPort());
+        }
+
+        void send(V2Request request) throws IOException {
+            if (connection.isClosing()) reconnect();
+            request.send(connection);
+        }
+
+        V2Response receive(V2Request request) throws IOException {
+            try {
+                return V2Response.read(request, connection);
+            } catch (EOFException e) {
+                reconnect();
+                return V2Response.of(request, "none");
+            }
+        }
+
+        private void reconnect() throws IOException {
+            connection.close();
+            connection = new RawHttpConnection(member.clientPort());
+        }
+    }
+
+    /** Two clients that wait for the same. */
+    private record WatchPair(
+            V2Request request, String path, long waitIndex, V2Watch real, V2Watch ours) {
+        void close() throws IOException {
+            real.close();
+            ours.close();
+        }
+    }
+
+    @Test
+    @Tag("V2-01")
+    @Tag("V2-02")
+    @Tag("V2-03")
+    @Tag("V2-04")
+    @Tag("V2-05")
+    @Tag("V2-06")
+    @Tag("V2-07")
+    @Tag("V2-08")
+    @Tag("V2-09")
+    @Tag("V2-10")
+    @Tag("V2-11")
+    @Tag("V2-12")
+    @Tag("V2-13")
+    @Tag("V2-14")
+    @Tag("V2-15")
+    @Tag("V2-16")
+    @Tag("V2-17")
+    @Tag("V2-18")
+    @Tag("V2-19")
+    @Tag("V2-20")
+    @Tag("V2-21")
+    @Tag("V2-22")
+    @Tag("V2-23")
+    @Tag("V2-24")
+    @Tag("V2-25")
+    @Tag("V2-26")
+    @Tag("V2-27")
+    @Tag("V2-28")
+    @Tag("V2-29")
+    @Tag("V2-30")
+    @Tag("V2-31")
+    @Tag("V2-32")
+    @Tag("V2-33")
+    @Tag("V2-34")
+    @Tag("V2-35")
+    @Tag("V2-36")
+    @Tag("V2-38")
+    @Tag("V2-39")
+    @Tag("V2-40")
+    @Tag("V2-41")
+    @Tag("V2-42")
+    @Tag("V2-43")
+    @Tag("V2-44")
+    @Tag("V2-45")
+    @Tag("V2-46")
+    @Tag("V2-47")
+    @Tag("V2-48")
+    @Tag("V2-49")
+    @Tag("V2-50")
+    @Tag("VE-01")
+    @Tag("VE-02")
+    @Tag("VE-03")
+    @Tag("VE-05")
+    @Tag("VE-06")
+    @Tag("VE-08")
+    @Tag("VE-09")
+    @Tag("VE-13")
+    @Tag("VE-14")
+    @Tag("VE-15")
+    @Tag("VE-21")
+    @Tag("VE-22")
+    @Tag("VE-23")
+    @Tag("VE-24")
+    void randomRequestsGetSameResponsesAsEtcd() throws Exception {
+        System.out.println("v2 differential: -Dseed=" + seed + " -Dv2.requests=" + REQUESTS);
+        etcd = new Server(start("real", Binaries.etcd34(), "--enable-v2"));
+        quorate = new Server(start("ours", Binaries.quorate()));
+        for (int i = 1; i <= REQUESTS; i++) {
+            compare(generator.next());
+            if (generator.oneIn(25)) startWatches();
+            if (i % CHECKPOINT_EVERY == 0) checkpoint(i);
+            if (i % EXPIRY_EVERY == 0) compareExpiry();
+        }
+        assertNoDifferences();
+        System.out.println("v2 differential: " + REQUESTS + " agreed; answers: " + outcomeCounts);
+    }
+
+    private Member start(String name, java.nio.file.Path executable, String... flags) {
+        Member member =
+                members.create(
+                        name,
+                        executable,
+                        "--initial-advertise-peer-urls=" + PEER_URL,
+                        "--initial-cluster=m1=" + PEER_URL);
+        member.addFlags(flags).start();
+        return member;
+    }
+
+    @AfterEach
+    void closeConnections() throws IOException {
+        for (WatchPair watch : watches) watch.close();
+        for (Server server : new Server[] {etcd, quorate}) {
+            if (server != null) server.connection.close();
+        }
+    }
+
+    private V2Response compare(V2Request request) throws IOException {
+        etcd.send(request);
+        quorate.send(request);
+        V2Response expected = etcd.receive(request);
+        V2Response actual = quorate.receive(request);
+        remember(request, expected.text());
+        if (!actual.matches(expected)) recordDifference(expected.toString(), actual.toString());
+        generator.observe(request, expected);
+        index = Math.max(index, expected.index());
+        return expected;
+    }
+
+    private void remember(V2Request request, String response) {
+        Matcher code = CODE.matcher(response);
+        String kind = request.method() + " " + response.split(" ", 2)[0];
+        outcomeCounts.merge(kind + (code.find() ? " " + code.group(1) : ""), 1, Integer::sum);
+        recent.addLast(truncate(request.toString()) + "\n    -> " + truncate(response));
+        if (recent.size() > HISTORY_SIZE) recent.removeFirst();
+    }
+
+    /** One difference often explains the next, so some are gathered. */
+    private void recordDifference(String expected, String actual) {
+        differences.add(
+                "%s%nexpected: %s%nactual:   %s"
+                        .formatted(String.join("\n", recent), expected, actual));
+        recent.clear();
+        if (differences.size() == MAX_DIFFERENCES) assertNoDifferences();
+    }
+
+    private void assertNoDifferences() {
+        assertTrue(
+                differences.isEmpty(),
+                () ->
+                        "the last of these requests were answered otherwise; replay with -Dseed=%d%n%s"
+                                .formatted(seed, String.join("\n\n", differences)));
+    }
+
+    private static String truncate(String text) {
+        return text.length() < 2000 ? text : text.substring(0, 2000) + "…";
+    }
+
+    /** Both servers notice before the next request. */
+    private void startWatches() throws Exception {
+        boolean stream = generator.oneIn(3);
+        boolean root = generator.oneIn(8);
+        // Of the root's own changes there are none.
+        boolean recursive = root || generator.oneIn(2);
+        String path = root ? "/" : generator.simplePath();
+        // A stream that begins in the past ends in etcd with the first change.
+        long waitIndex = stream ? 0 : generator.waitIndex(index);
+        V2Request request =
+                V2Request.get(
+                        path,
+                        "wait=true&stream=%s&recursive=%s&waitIndex=%d"
+                                .formatted(stream, recursive, waitIndex));
+        V2Watch first = new V2Watch(etcd.member, request, endMarker(path));
+        V2Watch second = new V2Watch(quorate.member, request, endMarker(path));
+        watches.add(new WatchPair(request, path, waitIndex, first, second));
+        remember(request, first.head);
+        if (!first.head.equals(second.head)) recordDifference(first.head, second.head);
+    }
+
+    private static String endMarker(String path) {
+        return "\"the last at " + path + "\"";
+    }
+
+    /** Everybody who waits is told something, and the servers hold and have counted the same. */
+    private void checkpoint(int done) throws Exception {
+        for (WatchPair watch : watches) {
+            String top = watch.path.replaceAll("(?<=.)/.*", "");
+            if (!top.equals("/")) compare(V2Request.delete(top, "recursive=true"));
+            String key = watch.path.equals("/") ? "/last" : watch.path;
+            do {
+                compare(V2Request.put(key, "value=" + endMarker(watch.path).replace("\"", "")));
+            } while (index < watch.waitIndex);
+        }
+        for (WatchPair watch : watches) {
+            List<V2Response> expected = events(watch.request, watch.real);
+            List<V2Response> actual = events(watch.request, watch.ours);
+            boolean same = expected.size() == actual.size();
+            for (int i = 0; same && i < expected.size(); i++) {
+                same = expected.get(i).matches(actual.get(i));
+            }
+            if (!same) {
+                remember(watch.request, "");
+                recordDifference(expected.toString(), actual.toString());
+            }
+            outcomeCounts.merge("events", expected.size(), Integer::sum);
+            watch.close();
+        }
+        watches.clear();
+        compare(V2Request.get("/", "recursive=true"));
+        String expected = storeStats(etcd);
+        String actual = storeStats(quorate);
+        if (!actual.equals(expected)) recordDifference(expected, actual);
+    }
+
+    /** Of what was refused etcd counts some as done, so that is left out. */
+    private static String storeStats(Server server) throws IOException {
+        V2Request store = new V2Request("GET", "/v2/stats/store", "", "");
+        server.send(store);
+        return server.receive(store).text().replaceAll("\\{.*(?=\"expireCount\")", "");
+    }
+
+    private static List<V2Response> events(V2Request request, V2Watch watch) throws Exception {
+        return watch.events().stream().map(event -> V2Response.of(request, event)).toList();
+    }
+
+    /** A file and a directory end, one after the other: nothing else happens meanwhile. */
+    private void compareExpiry() throws IOException {
+        compare(V2Request.delete("/a", "recursive=true"));
+        compare(V2Request.put("/a/b/c", "value=1"));
+        compare(V2Request.put("/a/f", "value=1&ttl=1"));
+        compare(V2Request.get("/a", "recursive=true&wait=true&waitIndex=" + (index + 1)));
+        compare(V2Request.put("/a/b", "dir=true&prevExist=true&ttl=1"));
+        compare(V2Request.get("/a/b/c", "wait=true&waitIndex=" + (index + 1)));
+    }
+}

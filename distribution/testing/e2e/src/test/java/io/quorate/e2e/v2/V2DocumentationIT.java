@@ -1,0 +1,124 @@
+package io.quorate.e2e.v2;
+
+import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.SessionScript;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * What manuals print for the v2 API, by curl and by the etcdctl of etcd 3.4: those of etcd, and
+ * docs/reference/v2-api.md.
+ */
+@Timeout(180)
+final class V2DocumentationIT {
+    private static final Path GUIDE = Path.of("../../../docs/reference/v2-api.md");
+    private static final Pattern EXAMPLES = Pattern.compile("(?ms)^```console\\n(.*?)^```$");
+    private static final Pattern EXAMPLE = Pattern.compile("(?m)^\\$ (.*)\\n((?:(?!\\$ ).*\\n)*)");
+
+    /** Both servers advertise it, so that both have the same ids; nobody dials it. */
+    private static final String PEER_URL = "http://127.0.0.1:2380";
+
+    /** What no two servers have in common; and what etcd counts of its own doings. */
+    private static final Pattern VARIABLE_FIELDS =
+            Pattern.compile(
+                    "(?<=\"(gets|sets|create)(Success|Fail)\":)\\d+|\"(expiration|startTime|uptime)\":\"[^\"]*\"|(?<=\"id\":\")[0-9a-f]+(?=\",\"name\":\"\")");
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private Member startServer(String name, Path executable) {
+        Member member =
+                members.create(
+                                name,
+                                executable,
+                                "--initial-advertise-peer-urls=" + PEER_URL,
+                                "--initial-cluster=m1=" + PEER_URL)
+                        .withEnv("ETCD_ENABLE_V2", "true");
+        member.start();
+        return member;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"v2-manuals", "v2-cluster"})
+    @Tag("SD-57")
+    void documentedCommandsMatchEtcd(String session) {
+        Member etcd = startServer("real", Binaries.etcd34());
+        Member quorate = startServer("ours", Binaries.quorate());
+        List<Executable> checks = new ArrayList<>();
+        for (SessionScript.Command call : SessionScript.read(session).commands()) {
+            // At once, as some answers take their time.
+            var expected = CompletableFuture.supplyAsync(() -> run(etcd, call.text()));
+            Exec.Result actual = run(quorate, call.text());
+            checks.add(() -> assertEquals(expected.join(), actual, call.text()));
+            expected.join();
+        }
+        assertAll(checks);
+    }
+
+    /** The examples of the guide need a new server, as it says. */
+    @Test
+    void guideExamplesProduceDocumentedOutput() throws IOException {
+        Member member = startServer("guide", Binaries.quorate());
+        String expected = "";
+        List<String> responses = new ArrayList<>();
+        Matcher blocks = EXAMPLES.matcher(Files.readString(GUIDE));
+        while (blocks.find()) {
+            expected += blocks.group(1);
+            Matcher example = EXAMPLE.matcher(blocks.group(1));
+            while (example.find()) {
+                responses.add(
+                        "$ " + example.group(1) + "\n" + run(member, example.group(1)).stdout());
+            }
+        }
+        assertEquals(normalize(member, expected), String.join("", responses));
+    }
+
+    private static Exec.Result run(Member member, String line) {
+        String tool = Binaries.etcdctl34().getParent().toString();
+        Map<String, String> environment =
+                Map.of(
+                        "ETCDCTL_API",
+                        "2",
+                        "ETCDCTL_ENDPOINTS",
+                        "http://" + member.endpoint(),
+                        "PATH",
+                        tool + ":" + System.getenv("PATH"));
+        String localized =
+                line.replace("127.0.0.1:2379", member.endpoint())
+                        .replace("localhost:2379", member.endpoint());
+        // Without its progress.
+        String quiet = localized.replaceFirst("^curl ", "curl -s ");
+        Exec.Result result = Exec.run(List.of("sh", "-c", quiet), environment, "");
+        return new Exec.Result(
+                result.exitCode(),
+                normalize(member, result.stdout()),
+                normalize(member, result.stderr()));
+    }
+
+    private static String normalize(Member member, String text) {
+        return VARIABLE_FIELDS
+                .matcher(text.replace(member.endpoint(), "127.0.0.1:2379"))
+                .replaceAll("*");
+    }
+}

@@ -1,0 +1,172 @@
+package io.quorate.e2e.v2;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.FaultInjectingCluster;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.RawHttpConnection;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Clients write through the v2 API while one member is killed and another loses its disk. Nothing
+ * that was acknowledged is lost, and all members, each on a storage of its own, hold the same.
+ */
+@Timeout(300)
+final class V2KillIT {
+    private static final int WRITERS = 4;
+    private static final int KEYS = 20;
+
+    /** Acknowledged writes between two events. */
+    private static final int WRITES_PER_PHASE = Integer.getInteger("v2.stage", 200);
+
+    private static final Pattern VALUE = Pattern.compile("\"value\":\"([^\"]*)\"");
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private final AtomicInteger acknowledged = new AtomicInteger();
+    private volatile boolean stopped;
+
+    /** Sets its own keys to rising numbers, and puts the same numbers into a queue. */
+    private final class Writer implements Runnable {
+        private final String name;
+        private final List<FaultInjectingCluster.Node> nodes;
+        private final Map<String, Integer> lastAcknowledged = new TreeMap<>();
+        private final Set<Integer> queued = new HashSet<>();
+        private int nodeIndex;
+        private RawHttpConnection connection;
+
+        Writer(int number, List<FaultInjectingCluster.Node> nodes) {
+            this.name = "w" + number;
+            this.nodes = nodes;
+            this.nodeIndex = number;
+        }
+
+        @Override
+        public void run() {
+            for (int i = 1; !stopped; i++) {
+                String key = "/" + name + "/k" + i % KEYS;
+                if (trySend(V2Request.put(key, "value=" + i))) lastAcknowledged.put(key, i);
+                V2Request queue =
+                        new V2Request("POST", "/v2/keys/q" + name, V2Request.FORM, "value=" + i);
+                if (trySend(queue)) queued.add(i);
+            }
+        }
+
+        /** Goes to the next member when one does not answer; what became of it nobody knows. */
+        private boolean trySend(V2Request request) {
+            try {
+                if (connection == null) {
+                    connection = new RawHttpConnection(nodes.get(nodeIndex).clientPort());
+                }
+                int status = request.exchange(connection).status();
+                connection.readBody();
+                boolean succeeded = status == 200 || status == 201;
+                if (succeeded) acknowledged.incrementAndGet();
+                else failOver();
+                return succeeded;
+            } catch (IOException e) {
+                failOver();
+                return false;
+            }
+        }
+
+        private void failOver() {
+            nodeIndex = (nodeIndex + 1) % nodes.size();
+            try {
+                if (connection != null) connection.close();
+            } catch (IOException e) {
+                // It is given up anyway.
+            }
+            connection = null;
+        }
+
+        void verify(RawHttpConnection reader) throws IOException {
+            for (var entry : lastAcknowledged.entrySet()) {
+                int value = Integer.parseInt(values(reader, entry.getKey()).getFirst());
+                // A later write may have come through without an answer.
+                assertTrue(value >= entry.getValue(), entry + " is " + value);
+            }
+            List<String> all = values(reader, "/q" + name);
+            assertEquals(new HashSet<>(all).size(), all.size(), "nothing is written twice");
+            Set<String> missing = new HashSet<>();
+            queued.forEach(value -> missing.add(value.toString()));
+            all.forEach(missing::remove);
+            assertEquals(Set.of(), missing);
+        }
+    }
+
+    @Test
+    @Tag("V2-24")
+    void acknowledgedWritesSurviveKillAndMemberReplacement() throws Exception {
+        List<String> storage = List.of("file", "xodus", "file");
+        try (var cluster = new FaultInjectingCluster(members, "tcp", storage)) {
+            List<FaultInjectingCluster.Node> nodes = cluster.nodes();
+            List<Writer> writers = new ArrayList<>();
+            for (int i = 0; i < WRITERS; i++) writers.add(new Writer(i, nodes));
+            List<Thread> threads = writers.stream().map(Thread.ofVirtual()::start).toList();
+
+            awaitMoreWrites();
+            nodes.getFirst().kill();
+            awaitMoreWrites();
+            nodes.getFirst().start();
+            awaitMoreWrites();
+            Cluster.await(
+                    () -> cluster.replace(nodes.get(1)), () -> " that the second is replaced");
+            awaitMoreWrites();
+            stopped = true;
+            for (Thread thread : threads) thread.join();
+
+            Cluster.await(() -> dumps(nodes).distinct().count() == 1, () -> ": " + report(nodes));
+            try (RawHttpConnection connection = new RawHttpConnection(nodes.get(1).clientPort())) {
+                for (Writer writer : writers) writer.verify(connection);
+            }
+        }
+    }
+
+    private void awaitMoreWrites() {
+        int target = acknowledged.get() + WRITES_PER_PHASE;
+        Cluster.await(() -> acknowledged.get() >= target, () -> ": " + acknowledged);
+    }
+
+    private static List<String> values(RawHttpConnection connection, String path)
+            throws IOException {
+        V2Request.get(path, "recursive=true&quorum=true").exchange(connection);
+        return VALUE.matcher(connection.readBody()).results().map(match -> match.group(1)).toList();
+    }
+
+    private static String report(List<FaultInjectingCluster.Node> nodes) {
+        return String.join("\n", dumps(nodes).toList());
+    }
+
+    /** All keys of each member with their indexes; why not, where one does not answer yet. */
+    private static Stream<String> dumps(List<FaultInjectingCluster.Node> nodes) {
+        return nodes.stream()
+                .map(node -> {
+                    try (RawHttpConnection connection = new RawHttpConnection(node.clientPort())) {
+                        RawHttpConnection.Head head =
+                                V2Request.get("/", "recursive=true&quorum=true")
+                                        .exchange(connection);
+                        return head.header("x-etcd-index") + connection.readBody();
+                    } catch (IOException e) {
+                        return node.name + ": " + e;
+                    }
+                });
+    }
+}

@@ -1,0 +1,51 @@
+package io.quorate.e2e.v2;
+
+import io.quorate.e2e.framework.RawHttpConnection;
+
+import java.io.IOException;
+
+/**
+ * A request to the keys of the v2 API.
+ *
+ * @param target path and query, coded
+ * @param contentType of the body; empty for none
+ * @param body a character for each byte
+ */
+public record V2Request(String method, String target, String contentType, String body) {
+    static final String FORM = "application/x-www-form-urlencoded";
+    private static final String KEYS = "/v2/keys";
+
+    public static V2Request get(String path, String query) {
+        return new V2Request("GET", KEYS + path + "?" + query, "", "");
+    }
+
+    static V2Request put(String path, String form) {
+        return new V2Request("PUT", KEYS + path, FORM, form);
+    }
+
+    static V2Request delete(String path, String query) {
+        return new V2Request("DELETE", KEYS + path + "?" + query, "", "");
+    }
+
+    /** Sends it and reads the head of the answer. */
+    public RawHttpConnection.Head exchange(RawHttpConnection connection) throws IOException {
+        send(connection);
+        return connection.readHead();
+    }
+
+    void send(RawHttpConnection connection) throws IOException {
+        String headers = contentType.isEmpty() ? "" : "Content-Type: " + contentType + "\r\n";
+        connection.send(method, target, headers, body);
+    }
+
+    /** Whether {@code nodes} come in their order: the first value counts. */
+    boolean isSorted() {
+        int first = target.indexOf("sorted=");
+        return first >= 0 && target.startsWith("sorted=true", first);
+    }
+
+    @Override
+    public String toString() {
+        return method + " " + target + (body.isEmpty() ? "" : " " + contentType + " " + body);
+    }
+}

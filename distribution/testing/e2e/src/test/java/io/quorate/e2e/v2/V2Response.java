@@ -1,0 +1,113 @@
+package io.quorate.e2e.v2;
+
+import io.quorate.e2e.framework.RawHttpConnection;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * What a server of the v2 API answers, in a form that two servers have in common: without the ends
+ * of lives, which are held beside it, and with nodes in an order.
+ *
+ * @param text status, fields of the head, and body
+ * @param expirations of nodes
+ * @param ttls that are left, in seconds
+ */
+record V2Response(String text, List<Instant> expirations, List<Long> ttls) {
+    private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(2);
+    private static final Pattern EXPIRATION = Pattern.compile("\"expiration\":\"([^\"]*)\"");
+    private static final Pattern TTL = Pattern.compile("\"ttl\":(-?\\d+)");
+    private static final Pattern INDEX = Pattern.compile("\"modifiedIndex\":(\\d+)");
+    private static final String NODES = "\"nodes\":[";
+
+    /** Reads the rest of an answer. */
+    static V2Response read(V2Request request, RawHttpConnection connection) throws IOException {
+        RawHttpConnection.Head head = connection.readHead();
+        String fields =
+                List.of("content-type", "x-etcd-index", "x-etcd-cluster-id", "location", "allow")
+                        .stream()
+                        .map(head::header)
+                        .collect(Collectors.joining(" "));
+        return of(request, head.status() + " " + fields + " " + connection.readBody());
+    }
+
+    static V2Response of(V2Request request, String response) {
+        String text = request.isSorted() ? response : sorted(response);
+        List<Instant> expirations =
+                EXPIRATION.matcher(text).results().map(V2Response::parseExpiration).toList();
+        List<Long> ttls =
+                TTL.matcher(text).results().map(match -> Long.valueOf(match.group(1))).toList();
+        String masked = EXPIRATION.matcher(text).replaceAll("\"expiration\":T");
+        return new V2Response(TTL.matcher(masked).replaceAll("\"ttl\":N"), expirations, ttls);
+    }
+
+    private static Instant parseExpiration(MatchResult match) {
+        return Instant.parse(match.group(1));
+    }
+
+    /** The index of the last change that it tells; 0 for none. */
+    long index() {
+        Matcher index = INDEX.matcher(text);
+        return index.find() ? Long.parseLong(index.group(1)) : 0;
+    }
+
+    boolean matches(V2Response other) {
+        return text.equals(other.text)
+                && expirations.size() == other.expirations.size()
+                && ttls.size() == other.ttls.size()
+                && zip(expirations, other.expirations).allMatch(V2Response::isNear)
+                && zip(ttls, other.ttls)
+                        .allMatch(pair -> Math.abs(pair.getFirst() - pair.getLast()) <= 1);
+    }
+
+    private static boolean isNear(List<Instant> pair) {
+        Duration difference = Duration.between(pair.getFirst(), pair.getLast()).abs();
+        return difference.compareTo(CLOCK_TOLERANCE) <= 0;
+    }
+
+    private static <T> java.util.stream.Stream<List<T>> zip(List<T> left, List<T> right) {
+        return java.util.stream.IntStream.range(0, left.size())
+                .mapToObj(i -> List.of(left.get(i), right.get(i)));
+    }
+
+    /** Puts nodes in the order of their texts, on all levels. */
+    private static String sorted(String json) {
+        int start = json.indexOf(NODES);
+        if (start < 0) return json;
+        int offset = start + NODES.length();
+        List<String> nodes = new ArrayList<>();
+        while (json.charAt(offset) != ']') {
+            int end = endOfObject(json, offset);
+            nodes.add(sorted(json.substring(offset, end)));
+            offset = json.charAt(end) == ',' ? end + 1 : end;
+        }
+        Collections.sort(nodes);
+        return json.substring(0, start)
+                + NODES
+                + String.join(",", nodes)
+                + sorted(json.substring(offset));
+    }
+
+    private static int endOfObject(String json, int start) {
+        int depth = 0;
+        boolean quoted = false;
+        for (int i = start; ; i++) {
+            switch (json.charAt(i)) {
+                case '\\' -> i++;
+                case '"' -> quoted = !quoted;
+                case '{' -> depth += quoted ? 0 : 1;
+                case '}' -> depth -= quoted ? 0 : 1;
+                default -> {}
+            }
+            if (depth == 0) return i + 1;
+        }
+    }
+}

@@ -1,0 +1,55 @@
+package io.quorate.e2e.v2;
+
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.RawHttpConnection;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** A client that waits for changes of the v2 API: for one, or for all until the last. */
+final class V2Watch implements AutoCloseable {
+    private static final int TIMEOUT_SECONDS = 30;
+
+    private final RawHttpConnection connection;
+    private final CompletableFuture<List<String>> received = new CompletableFuture<>();
+    final String head;
+
+    /**
+     * Begins to wait; on return the server has noticed.
+     *
+     * @param endMarker text in the last event of a stream
+     */
+    V2Watch(Member member, V2Request request, String endMarker) throws IOException {
+        connection = new RawHttpConnection(member.clientPort());
+        RawHttpConnection.Head response = request.exchange(connection);
+        head = response.status() + " " + response.header("x-etcd-index");
+        Thread.ofVirtual().start(() -> read(endMarker));
+    }
+
+    private void read(String endMarker) {
+        List<String> events = new ArrayList<>();
+        try {
+            String event;
+            do {
+                event = connection.readChunk();
+                events.add(event);
+            } while (!event.isEmpty() && !event.contains(endMarker));
+            received.complete(events);
+        } catch (IOException e) {
+            received.completeExceptionally(new IOException("after " + events, e));
+        }
+    }
+
+    /** All that came. */
+    List<String> events() throws Exception {
+        return received.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    @Override
+    public void close() throws IOException {
+        connection.close();
+    }
+}

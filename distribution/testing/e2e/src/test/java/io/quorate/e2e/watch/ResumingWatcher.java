@@ -1,0 +1,217 @@
+package io.quorate.e2e.watch;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientResponseObserver;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchProgressRequest;
+import io.quorate.api.proto.WatchRequest;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.api.proto.mvcc.Event;
+import io.quorate.e2e.framework.EtcdClient;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.history.WatchClient;
+import io.quorate.engine.checker.WatchValidator.Events;
+import io.quorate.engine.checker.WatchValidator.ObservedEvent;
+import io.quorate.engine.checker.WatchValidator.Progress;
+import io.quorate.engine.checker.WatchValidator.Request;
+import io.quorate.engine.checker.WatchValidator.Response;
+import io.quorate.engine.checker.WatchValidator.Session;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * One watch that is made again whenever its call ends, from the revision after the last that it was
+ * told of, and a record of all of it. It takes a message from the connection only when it may, so
+ * that one that is {@link Gate held} is a client that does not read.
+ */
+final class ResumingWatcher implements Runnable {
+    private static final long TIMEOUT_SECONDS = 120;
+    private static final long PROGRESS_MILLIS = 100;
+
+    /**
+     * What is watched.
+     *
+     * @param key and {@code end}: the range; an empty end is the key alone
+     * @param start 1 or more
+     */
+    record Spec(
+            String name,
+            String key,
+            String end,
+            long start,
+            boolean puts,
+            boolean deletes,
+            boolean prevKv,
+            boolean fragments) {
+        private boolean covers(String candidate) {
+            return end.isEmpty()
+                    ? candidate.equals(key)
+                    : candidate.compareTo(key) >= 0 && candidate.compareTo(end) < 0;
+        }
+    }
+
+    /** Holds readers back. Any thread. */
+    static final class Gate {
+        private boolean open = true;
+
+        synchronized void set(boolean open) {
+            this.open = open;
+            notifyAll();
+        }
+
+        private synchronized void awaitOpen() throws InterruptedException {
+            while (!open) wait();
+        }
+    }
+
+    private final Member member;
+    private final Spec spec;
+    private final Gate gate;
+    private final AtomicLong nextRevision;
+    private final List<Session> segments = new ArrayList<>();
+    private volatile long lastRevision = Long.MAX_VALUE;
+
+    ResumingWatcher(Member member, Spec spec, Gate gate) {
+        this.member = member;
+        this.spec = spec;
+        this.gate = gate;
+        this.nextRevision = new AtomicLong(spec.start);
+    }
+
+    String name() {
+        return spec.name;
+    }
+
+    /** Lets it end once it was told of all up to this revision. */
+    void stopAfter(long revision) {
+        lastRevision = revision;
+    }
+
+    /** The first revision that it was not told of. */
+    long nextRevision() {
+        return nextRevision.get();
+    }
+
+    /** Its calls, one after the other; to be read after its end. */
+    List<Session> segments() {
+        return segments;
+    }
+
+    @Override
+    public void run() {
+        try {
+            while (nextRevision.get() <= lastRevision) runOneStream();
+        } catch (InterruptedException e) {
+            // Its client is gone.
+        }
+    }
+
+    private void runOneStream() throws InterruptedException {
+        List<Response> received = new ArrayList<>();
+        long start = nextRevision.get();
+        Request request = new Request(spec::covers, start, spec.puts, spec.deletes, spec.prevKv);
+        segments.add(new Session(request, received));
+        try (EtcdClient client = new EtcdClient(member)) {
+            ManualFlowStream stream = new ManualFlowStream();
+            client.watch.withWaitForReady().watch(stream);
+            stream.requests.onNext(createRequest(start));
+            List<ObservedEvent> fragments = new ArrayList<>();
+            while (nextRevision.get() <= lastRevision) {
+                gate.awaitOpen();
+                Optional<WatchResponse> message = stream.take();
+                if (message.isEmpty()) return;
+                record(message.get(), fragments, received);
+            }
+        }
+    }
+
+    private WatchRequest createRequest(long start) {
+        WatchCreateRequest.Builder create =
+                WatchCreateRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8(spec.key))
+                        .setRangeEnd(ByteString.copyFromUtf8(spec.end))
+                        .setStartRevision(start)
+                        .setPrevKv(spec.prevKv)
+                        .setFragment(spec.fragments)
+                        .setProgressNotify(true);
+        if (!spec.puts) create.addFilters(WatchCreateRequest.FilterType.NOPUT);
+        if (!spec.deletes) create.addFilters(WatchCreateRequest.FilterType.NODELETE);
+        return WatchRequest.newBuilder().setCreateRequest(create).build();
+    }
+
+    private void record(
+            WatchResponse message, List<ObservedEvent> fragments, List<Response> received) {
+        if (message.getCanceled()) {
+            throw new AssertionError(spec.name + " was canceled: " + message);
+        }
+        if (message.getCreated()) return;
+        long revision = message.getHeader().getRevision();
+        if (message.getEventsCount() == 0) {
+            received.add(new Progress(revision));
+            nextRevision.accumulateAndGet(revision + 1, Math::max);
+            return;
+        }
+        for (Event event : message.getEventsList()) {
+            fragments.add(WatchClient.toObservedEvent(event));
+        }
+        if (message.getFragment()) return;
+        received.add(new Events(revision, List.copyOf(fragments)));
+        nextRevision.set(fragments.getLast().revision() + 1);
+        fragments.clear();
+    }
+
+    /** A call whose messages stay in the connection until they are taken. */
+    private static final class ManualFlowStream
+            implements ClientResponseObserver<WatchRequest, WatchResponse> {
+        private final LinkedBlockingQueue<Optional<WatchResponse>> arrived =
+                new LinkedBlockingQueue<>();
+        private ClientCallStreamObserver<WatchRequest> requests;
+        private boolean requested;
+
+        @Override
+        public void beforeStart(ClientCallStreamObserver<WatchRequest> stream) {
+            requests = stream;
+            stream.disableAutoRequestWithInitial(0);
+        }
+
+        /** The next message, empty when the call is over; asks for progress while none comes. */
+        Optional<WatchResponse> take() throws InterruptedException {
+            if (!requested) requests.request(1);
+            requested = true;
+            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+            while (true) {
+                Optional<WatchResponse> message =
+                        arrived.poll(PROGRESS_MILLIS, TimeUnit.MILLISECONDS);
+                if (message != null) {
+                    requested = false;
+                    return message;
+                }
+                if (System.nanoTime() > deadline) throw new AssertionError("no message comes");
+                var progress = WatchProgressRequest.getDefaultInstance();
+                requests.onNext(WatchRequest.newBuilder().setProgressRequest(progress).build());
+            }
+        }
+
+        @Override
+        public void onNext(WatchResponse message) {
+            arrived.add(Optional.of(message));
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            arrived.add(Optional.empty());
+        }
+
+        @Override
+        public void onCompleted() {
+            arrived.add(Optional.empty());
+        }
+    }
+}

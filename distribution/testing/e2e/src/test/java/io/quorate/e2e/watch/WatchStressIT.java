@@ -1,0 +1,414 @@
+package io.quorate.e2e.watch;
+
+import static io.quorate.e2e.watch.WatchStream.key;
+import static io.quorate.e2e.watch.WatchStream.range;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.proto.CompactionRequest;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.DeleteRangeResponse;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.api.proto.mvcc.Event;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.EtcdClient;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.watch.ResumingWatcher.Gate;
+import io.quorate.e2e.watch.ResumingWatcher.Spec;
+import io.quorate.engine.checker.WatchValidator;
+import io.quorate.engine.checker.WatchValidator.Change;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+
+/**
+ * The guarantees of watches under load, on a process that is killed and started again: many
+ * writers, readers that keep up beside readers that do not read for a whole life of the member,
+ * with filters, fragments, previous values, starts in the future and bookmarks all the time.
+ *
+ * <p>What was written is what a new watch tells in the end, in which every acknowledged write has
+ * to be with its revision; by that {@link WatchValidator} judges what each reader was told. {@code
+ * -Dkills=N}, {@code -Dwrites=N} (of each writer in a life) and {@code -Dwatchers=N} make it
+ * longer; the seed is printed.
+ */
+@Timeout(900)
+final class WatchStressIT {
+    private static final int KILLS = Integer.getInteger("kills", 2);
+    private static final int WRITES = Integer.getInteger("writes", 250);
+    private static final int WATCHERS = Integer.getInteger("watchers", 10_000);
+    private static final int WRITERS = 8;
+    private static final int KEYS = 20;
+
+    /** So that the events of a life are more than connections and queues hold. */
+    private static final String PADDING = "x".repeat(2048);
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    private final Map<Long, List<Change>> acknowledged = new ConcurrentSkipListMap<>();
+    private final List<ResumingWatcher> fast = new ArrayList<>();
+    private final List<ResumingWatcher> slow = new ArrayList<>();
+    private final Gate slowGate = new Gate();
+
+    @Test
+    @Tag("T5")
+    @Tag("T7")
+    @Tag("T10")
+    @Tag("T23")
+    @Tag("WA-20")
+    @Tag("WA-25")
+    void everyWatcherReceivesAllEventsInOrderExactlyOnce() throws Exception {
+        long seed = Long.getLong("seed", new Random().nextLong());
+        System.out.println("seed " + seed);
+        Random random = new Random(seed);
+        Member member =
+                members.create(
+                                "ours",
+                                Binaries.quorate(),
+                                Member.LONG_TIMEOUT_FLAG,
+                                "--snapshot-count=1000",
+                                "--watch-progress-notify-interval=100ms")
+                        .withProductionJit()
+                        .withEnv("QUORATE_JAVA_OPTS", "-Xmx128m");
+        member.start();
+        List<Thread> threads = startWatchers(member);
+        long finalRevision = 1;
+        for (int incarnation = 0; incarnation <= KILLS; incarnation++) {
+            slowGate.set(false);
+            write(member, incarnation, random, incarnation < KILLS);
+            if (incarnation < KILLS) {
+                member.kill();
+                member.start();
+            }
+            // Watchers that read get all of it while the others do not.
+            long lastRevision = writeMarker(member, "life/" + incarnation);
+            for (ResumingWatcher watcher : fast) awaitNext(watcher, lastRevision, member);
+            for (ResumingWatcher watcher : slow) assertTrue(watcher.nextRevision() <= lastRevision);
+            finalRevision = lastRevision;
+            slowGate.set(true);
+        }
+        for (ResumingWatcher watcher : allWatchers()) watcher.stopAfter(finalRevision);
+        for (Thread thread : threads) thread.join();
+        verify(history(member, finalRevision), finalRevision, seed);
+        assertTrue(member.isAlive());
+    }
+
+    private List<Thread> startWatchers(Member member) {
+        long future = 1L + WRITERS * WRITES / 2;
+        Gate open = new Gate();
+        for (Spec spec :
+                List.of(
+                        new Spec("all", "k", "l", 1, true, true, true, false),
+                        new Spec("fragments", "k", "l", 1, true, true, true, true),
+                        new Spec("one key", "k/0/1", "", 1, true, true, false, false),
+                        new Spec("puts", "k", "l", 1, true, false, false, false),
+                        new Spec("deletes", "k", "l", 1, false, true, true, false),
+                        new Spec("nothing", "n", "o", 1, true, true, false, false),
+                        new Spec("future", "k", "l", future, true, true, false, false))) {
+            fast.add(new ResumingWatcher(member, spec, open));
+        }
+        for (int i = 0; i < 3; i++) {
+            Spec spec = new Spec("slow " + i, "k", "l", 1, true, true, i > 0, i > 1);
+            slow.add(new ResumingWatcher(member, spec, slowGate));
+        }
+        return allWatchers().stream().map(Thread.ofVirtual()::start).toList();
+    }
+
+    private List<ResumingWatcher> allWatchers() {
+        return Stream.concat(fast.stream(), slow.stream()).toList();
+    }
+
+    /** One life of the member, which ends in the middle of it if it is to. */
+    private void write(Member member, int incarnation, Random random, boolean kill)
+            throws Exception {
+        int killAt = kill ? 1 + random.nextInt(WRITERS * WRITES / 2) : -1;
+        AtomicInteger acknowledgements = new AtomicInteger();
+        Thread killer = Thread.ofVirtual().unstarted(member::kill);
+        List<Thread> writers = new ArrayList<>();
+        for (int i = 0; i < WRITERS; i++) {
+            int writer = i;
+            Random writerRandom = new Random(random.nextLong());
+            writers.add(
+                    Thread.ofVirtual()
+                            .start(() -> {
+                                try (EtcdClient client = new EtcdClient(member)) {
+                                    for (int n = 0; n < WRITES; n++) {
+                                        write(
+                                                client,
+                                                writer,
+                                                incarnation + "/" + writer + "/" + n,
+                                                writerRandom);
+                                        if (acknowledgements.incrementAndGet() == killAt) {
+                                            killer.start();
+                                        }
+                                    }
+                                } catch (StatusRuntimeException e) {
+                                    // The member was killed; perhaps this one was written.
+                                }
+                            }));
+        }
+        for (Thread writer : writers) writer.join();
+        // Or it would strike the next life.
+        if (kill) killer.join();
+        if (!kill) assertEquals(WRITERS * WRITES, acknowledgements.get(), member::diagnostics);
+    }
+
+    private void write(EtcdClient client, int writer, String value, Random random) {
+        String key = "k/" + writer + "/" + random.nextInt(KEYS);
+        int choice = random.nextInt(10);
+        if (choice < 6) {
+            var response = client.kvBlocking.put(put(key, value));
+            acknowledge(response.getHeader().getRevision(), new Change(key, value + PADDING));
+        } else if (choice < 8) {
+            DeleteRangeResponse response =
+                    client.kvBlocking.deleteRange(
+                            DeleteRangeRequest.newBuilder()
+                                    .setKey(ByteString.copyFromUtf8(key))
+                                    .build());
+            if (response.getDeleted() > 0) {
+                acknowledge(response.getHeader().getRevision(), new Change(key, null));
+            }
+        } else {
+            // Two keys at once, one of which others write too: half of a revision would show.
+            String shared = "k/shared/" + random.nextInt(KEYS);
+            TxnRequest txn =
+                    TxnRequest.newBuilder()
+                            .addSuccess(RequestOp.newBuilder().setRequestPut(put(key, value)))
+                            .addSuccess(RequestOp.newBuilder().setRequestPut(put(shared, value)))
+                            .build();
+            acknowledge(
+                    client.kvBlocking.txn(txn).getHeader().getRevision(),
+                    new Change(key, value + PADDING),
+                    new Change(shared, value + PADDING));
+        }
+    }
+
+    private static PutRequest put(String key, String value) {
+        return PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8(key))
+                .setValue(ByteString.copyFromUtf8(value + PADDING))
+                .build();
+    }
+
+    private void acknowledge(long revision, Change... changes) {
+        acknowledged.put(revision, List.of(changes));
+    }
+
+    /** Writes once more; its revision. */
+    private long writeMarker(Member member, String value) {
+        try (EtcdClient client = new EtcdClient(member)) {
+            var response = client.kvBlocking.withWaitForReady().put(put("k/last", value));
+            long revision = response.getHeader().getRevision();
+            acknowledge(revision, new Change("k/last", value + PADDING));
+            return revision;
+        }
+    }
+
+    private static void awaitNext(ResumingWatcher watcher, long revision, Member member) {
+        Cluster.await(
+                () -> watcher.nextRevision() > revision,
+                () -> watcher.name() + " is at " + watcher.nextRevision() + member.diagnostics());
+    }
+
+    /** All revisions, as a new watch tells them. */
+    private static Map<Long, List<Change>> history(Member member, long lastRevision) {
+        Map<Long, List<Change>> history = new TreeMap<>();
+        try (EtcdClient client = new EtcdClient(member);
+                WatchStream stream =
+                        new WatchStream(client).create(range("k", "l").setStartRevision(1))) {
+            stream.awaitProgress(lastRevision);
+            for (Event event : stream.events()) {
+                boolean delete = event.getType() == Event.EventType.DELETE;
+                history.computeIfAbsent(event.getKv().getModRevision(), r -> new ArrayList<>())
+                        .add(
+                                new Change(
+                                        event.getKv().getKey().toStringUtf8(),
+                                        delete ? null : event.getKv().getValue().toStringUtf8()));
+            }
+        }
+        return history;
+    }
+
+    private void verify(Map<Long, List<Change>> history, long lastRevision, long seed) {
+        acknowledged.forEach((revision, changes) ->
+                assertEquals(changes, history.get(revision), "lost, seed " + seed));
+        System.out.printf(
+                "%d revisions, %d of them acknowledged, told to %d readers over %d lives%n",
+                history.size(), acknowledged.size(), allWatchers().size(), KILLS + 1);
+        for (ResumingWatcher watcher : allWatchers()) {
+            WatchValidator validator = new WatchValidator();
+            history.forEach(validator::recordWrite);
+            List<String> violations = validator.check(watcher.segments(), lastRevision);
+            assertEquals(List.of(), violations, () -> watcher.name() + ", seed " + seed);
+        }
+    }
+
+    @Test
+    @Tag("T9")
+    void deletionAtCompactRevisionIsDeliveredAfterRestart() {
+        Member member = members.start("ours", Binaries.quorate());
+        long deleted;
+        try (EtcdClient client = new EtcdClient(member)) {
+            client.kvBlocking.put(put("k", "1"));
+            deleted =
+                    client.kvBlocking
+                            .deleteRange(
+                                    DeleteRangeRequest.newBuilder()
+                                            .setKey(ByteString.copyFromUtf8("k"))
+                                            .build())
+                            .getHeader()
+                            .getRevision();
+            client.kvBlocking.compact(
+                    CompactionRequest.newBuilder().setRevision(deleted).setPhysical(true).build());
+            assertDeletionDelivered(client, deleted);
+        }
+        member.kill();
+        member.start();
+        try (EtcdClient client = new EtcdClient(member)) {
+            assertDeletionDelivered(client, deleted);
+        }
+    }
+
+    private static void assertDeletionDelivered(EtcdClient client, long deleted) {
+        try (WatchStream atCompactRevision =
+                new WatchStream(client).create(key("k").setStartRevision(deleted))) {
+            assertTrue(atCompactRevision.await(message -> message.getEventsCount() > 0));
+            Event event = atCompactRevision.events().getFirst();
+            assertEquals(Event.EventType.DELETE, event.getType());
+            assertEquals(deleted, event.getKv().getModRevision());
+        }
+        try (WatchStream before =
+                new WatchStream(client).create(key("k").setStartRevision(deleted - 1))) {
+            assertTrue(before.await(WatchResponse::getCanceled));
+            WatchResponse cancellation = before.received().getLast();
+            assertEquals(deleted, cancellation.getCompactRevision());
+            assertEquals(List.of(), before.events());
+        }
+    }
+
+    /** {@code -Dwatchers=100000} for more. */
+    @Test
+    @Tag("T28")
+    @Tag("ME-31")
+    void manyWatchersFitInSmallHeapAndReceiveTheirEvents() throws Exception {
+        Member member =
+                members.create("ours", Binaries.quorate()).withEnv("QUORATE_JAVA_OPTS", "-Xmx256m");
+        member.start();
+        int streamCount = 10;
+        try (EtcdClient client = new EtcdClient(member)) {
+            List<WatchStream> streams = new ArrayList<>();
+            for (int i = 0; i < streamCount; i++) {
+                WatchStream stream = new WatchStream(client);
+                streams.add(stream);
+                // Half of them on one key, the others on a key of their own.
+                for (int n = 0; n < WATCHERS / streamCount; n++) {
+                    WatchCreateRequest.Builder request =
+                            n % 2 == 0 ? key("hot") : key("own/" + i + "/" + n);
+                    stream.create(request);
+                }
+            }
+            Cluster.await(
+                    () -> member.metric("etcd_debugging_mvcc_watcher_total") == WATCHERS,
+                    member::diagnostics);
+            int rounds = 5;
+            long nanos = 0;
+            for (int round = 0; round < rounds; round++) {
+                long start = System.nanoTime();
+                client.kvBlocking.put(put("hot", "round " + round));
+                nanos += System.nanoTime() - start;
+            }
+            System.out.printf("put with %d watchers: %.1f ms%n", WATCHERS, nanos / 1e6 / rounds);
+            client.kvBlocking.put(put("own/3/1", "mine"));
+            long expectedEvents = (long) rounds * WATCHERS / 2 + 1;
+            Cluster.await(
+                    () ->
+                            streams.stream().mapToLong(stream -> stream.events().size()).sum()
+                                    == expectedEvents,
+                    member::diagnostics);
+            streams.forEach(WatchStream::close);
+            Cluster.await(
+                    () -> member.metric("etcd_debugging_mvcc_watcher_total") == 0,
+                    member::diagnostics);
+        }
+    }
+
+    @Test
+    @Tag("T29")
+    void disconnectedClientsLeakNoSocketsOrThreads() throws Exception {
+        Member member = members.start("ours", Binaries.quorate());
+        try (EtcdClient client = new EtcdClient(member)) {
+            client.kvBlocking.put(put("k", "1"));
+        }
+        abandon(member, 20);
+        awaitNoWatchStreams(member);
+        long files = count(member, "fd");
+        long threads = count(member, "task");
+        for (int round = 0; round < 5; round++) abandon(member, 100);
+        awaitNoWatchStreams(member);
+        // The last sockets and threads go a little after their calls.
+        Cluster.await(() -> count(member, "fd") <= files + 5, member::diagnostics);
+        Cluster.await(() -> count(member, "task") <= threads + 10, member::diagnostics);
+        assertFalse(member.log().contains("\"level\":\"error\""), member::diagnostics);
+    }
+
+    /** Watches, leases kept alive and a reader that never reads, whose process just ends. */
+    private static void abandon(Member member, int streamCount) throws InterruptedException {
+        EtcdClient client = new EtcdClient(member);
+        for (int i = 0; i < streamCount; i++) {
+            new WatchStream(client).create(range("k", "l").setStartRevision(1));
+        }
+        Thread unread =
+                Thread.ofVirtual()
+                        .start(
+                                new ResumingWatcher(
+                                        member,
+                                        new Spec("gone", "k", "l", 1, true, true, true, false),
+                                        new Gate()));
+        Cluster.await(
+                () -> member.metric("etcd_debugging_mvcc_watch_stream_total") >= streamCount,
+                member::diagnostics);
+        client.channel.shutdownNow();
+        unread.interrupt();
+        unread.join();
+    }
+
+    private static void awaitNoWatchStreams(Member member) {
+        Cluster.await(
+                () -> member.metric("etcd_debugging_mvcc_watch_stream_total") == 0,
+                member::diagnostics);
+    }
+
+    private static long count(Member member, String procDirectory) {
+        try (Stream<Path> entries =
+                Files.list(Path.of("/proc", Long.toString(member.pid()), procDirectory))) {
+            return entries.count();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

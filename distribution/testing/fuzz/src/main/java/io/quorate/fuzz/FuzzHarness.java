@@ -1,0 +1,111 @@
+package io.quorate.fuzz;
+
+import com.sun.management.ThreadMXBean;
+
+import org.junit.platform.commons.support.ReflectionSupport;
+
+import java.lang.management.ManagementFactory;
+import java.lang.reflect.Method;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Runs one {@link FuzzTarget} and applies the checks that all targets share. Not thread-safe. */
+final class FuzzHarness {
+    private static final long ALLOCATION_PER_INPUT_BYTE = 2048;
+    private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+    private final Object instance;
+    private final Method method;
+    private final FuzzTarget settings;
+    private final List<Class<? extends Exception>> rejects;
+
+    FuzzHarness(Object instance, Method method) {
+        this.instance = instance;
+        this.method = method;
+        this.settings = method.getAnnotation(FuzzTarget.class);
+        this.rejects = List.of(settings.rejects());
+    }
+
+    /** Creates a harness with a new instance of the method's class. */
+    static FuzzHarness of(Method method) {
+        return new FuzzHarness(ReflectionSupport.newInstance(method.getDeclaringClass()), method);
+    }
+
+    /** Returns {@code CLASS.METHOD}, without the package. */
+    static String name(Method method) {
+        return method.getDeclaringClass().getSimpleName() + "." + method.getName();
+    }
+
+    /** Returns the corpus file, relative to the module's directory. */
+    static Path corpusFile(Method method) {
+        return Path.of("src", "test", "fuzz", name(method) + ".txt");
+    }
+
+    /** Returns the seeds; fails if there are none. */
+    List<byte[]> seeds() {
+        String name = method.getName() + "Seeds";
+        Method source =
+                ReflectionSupport.findMethod(method.getDeclaringClass(), name)
+                        .orElseThrow(() -> new AssertionError("missing method " + name + "()"));
+        List<byte[]> seeds = new ArrayList<>();
+        for (Object seed : (List<?>) ReflectionSupport.invokeMethod(source, instance)) {
+            seeds.add(
+                    seed instanceof String text
+                            ? text.getBytes(StandardCharsets.UTF_8)
+                            : (byte[]) seed);
+        }
+        if (seeds.isEmpty()) throw new AssertionError(name + "() returned no seeds");
+        return seeds;
+    }
+
+    /** Runs the seeds, none of which may be rejected, and then the corpus. */
+    void replay(Path corpusFile) {
+        List<byte[]> seeds = seeds();
+        for (int i = 0; i < seeds.size(); i++) {
+            try {
+                ReflectionSupport.invokeMethod(method, instance, (Object) seeds.get(i));
+            } catch (Throwable e) {
+                throw new AssertionError("seed " + i + " of " + name(method) + " failed: " + e, e);
+            }
+        }
+        List<Corpus.Entry> entries = Corpus.read(corpusFile);
+        if (entries.isEmpty()) {
+            throw new AssertionError(
+                    "the corpus %s is missing or empty; create it with: %s --save %s"
+                            .formatted(corpusFile, "distribution/testing/fuzz/fuzz", name(method)));
+        }
+        for (int i = 0; i < entries.size(); i++) {
+            try {
+                run(entries.get(i).input());
+            } catch (Throwable e) {
+                throw new AssertionError(corpusFile + ":" + (i + 1) + " failed: " + e, e);
+            }
+        }
+    }
+
+    /** Runs one input; throws whatever counts as a finding. */
+    void run(byte[] input) {
+        long limit = ((long) settings.allocationMiB() << 20);
+        limit += ALLOCATION_PER_INPUT_BYTE * input.length;
+        if (allocationOf(input) <= limit) return;
+        // Class loading and instrumentation allocate too, but only in the first run.
+        long allocated = allocationOf(input);
+        if (allocated > limit) {
+            throw new AssertionError(
+                    "an input of " + input.length + " bytes allocated " + allocated + " bytes");
+        }
+    }
+
+    private long allocationOf(byte[] input) {
+        long before = THREADS.getCurrentThreadAllocatedBytes();
+        try {
+            // Rethrows checked exceptions without wrapping them.
+            ReflectionSupport.invokeMethod(method, instance, (Object) input.clone());
+        } catch (Exception e) {
+            if (rejects.stream().noneMatch(type -> type.isInstance(e))) throw e;
+        }
+        return THREADS.getCurrentThreadAllocatedBytes() - before;
+    }
+}

@@ -1,0 +1,84 @@
+package io.quorate.jmh;
+
+import io.quorate.engine.state.index.IndexEntry;
+import io.quorate.engine.state.index.KeyIndex;
+
+import org.openjdk.jmh.annotations.Benchmark;
+import org.openjdk.jmh.annotations.BenchmarkMode;
+import org.openjdk.jmh.annotations.Fork;
+import org.openjdk.jmh.annotations.Measurement;
+import org.openjdk.jmh.annotations.Mode;
+import org.openjdk.jmh.annotations.OutputTimeUnit;
+import org.openjdk.jmh.annotations.Param;
+import org.openjdk.jmh.annotations.Scope;
+import org.openjdk.jmh.annotations.Setup;
+import org.openjdk.jmh.annotations.State;
+import org.openjdk.jmh.annotations.Warmup;
+
+import java.nio.charset.StandardCharsets;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+
+/** The index of keys in memory: every read and every write of the store passes through it. */
+@State(Scope.Thread)
+@BenchmarkMode(Mode.AverageTime)
+@OutputTimeUnit(TimeUnit.NANOSECONDS)
+@Fork(1)
+@Warmup(iterations = 3, time = 1)
+@Measurement(iterations = 5, time = 1)
+public class KeyIndexBenchmark {
+    /** Commands between two frozen trees, as under load: readers see the effects batch by batch. */
+    private static final int BATCH_SIZE = 64;
+
+    private static final int RANGE_SIZE = 1_000;
+
+    @Param({"10000", "1000000"})
+    public int keys;
+
+    private final KeyIndex index = new KeyIndex();
+    private final SplittableRandom random = new SplittableRandom(7);
+    private byte[][] allKeys;
+    private KeyIndex.Node frozen;
+    private long revision = 1;
+
+    @Setup
+    public void fill() {
+        allKeys = new byte[keys][];
+        for (int i = 0; i < keys; i++) {
+            allKeys[i] = String.format("%016d", i).getBytes(StandardCharsets.US_ASCII);
+            put(allKeys[i]);
+        }
+        frozen = index.freeze();
+    }
+
+    private void put(byte[] key) {
+        long main = ++revision;
+        // History is left out, or the heap would grow without end.
+        index.put(key, newest -> IndexEntry.put(key, main, 0, main, 1, 0, null, null));
+    }
+
+    @Benchmark
+    public Object get() {
+        return KeyIndex.get(frozen, allKeys[random.nextInt(keys)]);
+    }
+
+    @Benchmark
+    public Object overwrite() {
+        put(allKeys[random.nextInt(keys)]);
+        return revision % BATCH_SIZE == 0 ? index.freeze() : index;
+    }
+
+    @Benchmark
+    public int countRange() {
+        int from = random.nextInt(keys - RANGE_SIZE);
+        return KeyIndex.count(frozen, allKeys[from], allKeys[from + RANGE_SIZE]);
+    }
+
+    @Benchmark
+    public int scanRange() {
+        int from = random.nextInt(keys - RANGE_SIZE);
+        int[] seen = new int[1];
+        KeyIndex.ascend(frozen, allKeys[from], allKeys[from + RANGE_SIZE], newest -> ++seen[0] > 0);
+        return seen[0];
+    }
+}

@@ -1,0 +1,153 @@
+package io.quorate.engine.auth;
+
+import static java.lang.System.Logger.Level.WARNING;
+
+import com.nimbusds.jose.JWSObject;
+import com.nimbusds.jose.Payload;
+
+import io.quorate.api.common.JsonWriter;
+import io.quorate.api.common.LogFields;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdError;
+
+import java.text.ParseException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Base64;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * JSON Web Tokens (SE-102, RFC 7519): every member with the key knows the user of a token, without
+ * having heard of it. They carry the auth revision, which {@link Authentication} compares with that
+ * of the user's credentials.
+ */
+final class JwtTokenProvider implements TokenProvider {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.auth");
+
+    private static final int MAX_CACHED_TOKENS = 4096;
+
+    /**
+     * Claims of tokens whose signature was valid. A token is checked for every request and every
+     * lease renewal, and verifying an ECDSA signature takes milliseconds.
+     */
+    private final Map<String, Map<?, ?>> verified = new ConcurrentHashMap<>();
+
+    private final JwtKeys keys;
+    private final Duration ttl;
+    private final InstantSource wallClock;
+
+    JwtTokenProvider(JwtKeys keys, Duration ttl, InstantSource wallClock) {
+        this.keys = keys;
+        this.ttl = ttl;
+        this.wallClock = wallClock;
+    }
+
+    @Override
+    public String prefix() {
+        return "";
+    }
+
+    @Override
+    public void register(String user, String prefix, Result.Authenticated result, long notBefore) {
+        // Nothing has to be known to check one.
+    }
+
+    @Override
+    public String issue(String user, String prefix, Result.Authenticated result) {
+        if (!keys.canSign()) {
+            throw EtcdError.VERIFY_ONLY.exception();
+        }
+        long expiry = wallClock.instant().plus(ttl).getEpochSecond();
+        JsonWriter claims = JsonWriter.goCompatible().beginObject().name("exp").value(expiry);
+        claims.name("revision").unsigned(result.authRevision()).name("username").value(user);
+        return keys.sign(new Payload(claims.endObject().toString())).serialize();
+    }
+
+    @Override
+    public OptionalLong requiredIndex(String token) {
+        return OptionalLong.of(0);
+    }
+
+    @Override
+    public Optional<Caller> caller(String token, long authRevision) {
+        try {
+            return Optional.of(caller(token));
+        } catch (IllegalArgumentException e) {
+            LOG.log(
+                    WARNING,
+                    "failed to parse a JWT token",
+                    LogFields.of("error", String.valueOf(e.getMessage())));
+            return Optional.empty();
+        }
+    }
+
+    private Map<?, ?> verifiedClaims(String token) {
+        Map<?, ?> cached = verified.get(token);
+        if (cached != null) return cached;
+        JWSObject jws = parse(token);
+        if (!jws.getHeader().getAlgorithm().equals(keys.algorithm())) {
+            throw new IllegalArgumentException("invalid signing method");
+        }
+        if (!keys.verify(jws)) throw new IllegalArgumentException("token signature is invalid");
+        Map<?, ?> claims = jws.getPayload().toJSONObject();
+        if (claims == null) {
+            throw new IllegalArgumentException("token is malformed: not a JSON object");
+        }
+        if (verified.size() >= MAX_CACHED_TOKENS) verified.clear();
+        verified.put(token, claims);
+        return claims;
+    }
+
+    private Caller caller(String token) {
+        Map<?, ?> claims = verifiedClaims(token);
+        long now = wallClock.instant().getEpochSecond();
+        if (claims.get("exp") instanceof Number expiry && now >= expiry.doubleValue()) {
+            throw new IllegalArgumentException("token has invalid claims: token is expired");
+        }
+        if (claims.get("nbf") instanceof Number notBefore && now < notBefore.doubleValue()) {
+            throw new IllegalArgumentException("token has invalid claims: token is not valid yet");
+        }
+        if (!(claims.get("username") instanceof String user)) {
+            throw new IllegalArgumentException("failed to obtain user claims from jwt token");
+        }
+        if (!(claims.get("revision") instanceof Number revision)) {
+            throw new IllegalArgumentException("failed to obtain revision claims from jwt token");
+        }
+        return new Caller(user, revision.longValue());
+    }
+
+    private static JWSObject parse(String token) {
+        String[] segments = token.split("\\.", -1);
+        if (segments.length != 3) {
+            throw new IllegalArgumentException(
+                    "token is malformed: token contains an invalid number of segments");
+        }
+        try {
+            // etcd requires strict base64url.
+            for (String segment : segments) Base64.getUrlDecoder().decode(segment);
+            return JWSObject.parse(token);
+        } catch (ParseException | RuntimeException e) {
+            // The header is unauthenticated input: any failure to parse it rejects the token.
+            throw new IllegalArgumentException("token is malformed: invalid JWS", e);
+        }
+    }
+
+    @Override
+    public void invalidate(String user) {
+        // Its revision is old by then.
+    }
+
+    @Override
+    public void invalidateAll() {
+        // As above; and while auth is off nobody looks.
+    }
+
+    @Override
+    public void purgeExpired() {
+        // There is nothing to forget.
+    }
+}

@@ -1,0 +1,42 @@
+package io.quorate.engine.auth;
+
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Caller;
+
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Tokens that are never good. */
+final class NoopTokenProvider implements TokenProvider {
+    @Override
+    public String prefix() {
+        return "";
+    }
+
+    @Override
+    public void register(String user, String prefix, Result.Authenticated result, long notBefore) {}
+
+    @Override
+    public String issue(String user, String prefix, Result.Authenticated result) {
+        return "";
+    }
+
+    @Override
+    public OptionalLong requiredIndex(String token) {
+        return OptionalLong.empty();
+    }
+
+    @Override
+    public Optional<Caller> caller(String token, long authRevision) {
+        return Optional.empty();
+    }
+
+    @Override
+    public void invalidate(String user) {}
+
+    @Override
+    public void invalidateAll() {}
+
+    @Override
+    public void purgeExpired() {}
+}

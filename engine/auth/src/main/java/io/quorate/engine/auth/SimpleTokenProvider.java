@@ -1,0 +1,122 @@
+package io.quorate.engine.auth;
+
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Caller;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+
+/**
+ * Tokens of random letters and a log index, {@code abcdefghijklmnop.42} (SE-100). Every member
+ * learns each by applying the entry of the login, and forgets it when it is not used for a while,
+ * by its own clock, and when it ends.
+ *
+ * <p>The index is that of the entry before the login, as with etcd. Each member makes the token by
+ * itself, so members of both kinds in one cluster must count alike.
+ */
+final class SimpleTokenProvider implements TokenProvider {
+    private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+    private static final int PREFIX_LENGTH = 16;
+
+    /** A new token loses at most one such part of its TTL at the members that did not issue it. */
+    private static final int SYNCS_PER_TTL = 10;
+
+    private final Map<String, Entry> tokens = new ConcurrentHashMap<>();
+    private final long ttlNanos;
+    private final LongSupplier nanoTime;
+    private final RandomGenerator random;
+
+    /**
+     * @param random must not be guessed
+     */
+    SimpleTokenProvider(long ttlNanos, LongSupplier nanoTime, RandomGenerator random) {
+        this.ttlNanos = ttlNanos;
+        this.nanoTime = nanoTime;
+        this.random = random;
+    }
+
+    @Override
+    public String prefix() {
+        StringBuilder prefix = new StringBuilder(PREFIX_LENGTH);
+        for (int i = 0; i < PREFIX_LENGTH; i++) {
+            prefix.append(LETTERS.charAt(random.nextInt(LETTERS.length())));
+        }
+        return prefix.toString();
+    }
+
+    @Override
+    public void register(String user, String prefix, Result.Authenticated result, long notBefore) {
+        tokens.put(format(prefix, result), new Entry(user, notBefore + ttlNanos));
+    }
+
+    @Override
+    public OptionalLong syncIntervalNanos() {
+        return OptionalLong.of(ttlNanos / SYNCS_PER_TTL);
+    }
+
+    @Override
+    public String issue(String user, String prefix, Result.Authenticated result) {
+        String token = format(prefix, result);
+        // The member that issues a token knows when its TTL starts.
+        Entry issued = tokens.get(token);
+        if (issued != null) issued.expiryNanos = nanoTime.getAsLong() + ttlNanos;
+        return token;
+    }
+
+    private static String format(String prefix, Result.Authenticated result) {
+        return prefix + "." + Long.toUnsignedString(result.index() - 1);
+    }
+
+    @Override
+    public OptionalLong requiredIndex(String token) {
+        int dot = token.indexOf('.');
+        try {
+            return dot < 0
+                    ? OptionalLong.empty()
+                    : OptionalLong.of(Long.parseLong(token.substring(dot + 1)) + 1);
+        } catch (NumberFormatException e) {
+            return OptionalLong.empty();
+        }
+    }
+
+    @Override
+    public Optional<Caller> caller(String token, long authRevision) {
+        Entry entry = tokens.get(token);
+        long now = nanoTime.getAsLong();
+        if (entry == null || now - entry.expiryNanos > 0) {
+            return Optional.empty();
+        }
+        entry.expiryNanos = now + ttlNanos;
+        return Optional.of(new Caller(entry.user, authRevision));
+    }
+
+    @Override
+    public void invalidate(String user) {
+        tokens.values().removeIf(entry -> entry.user.equals(user));
+    }
+
+    @Override
+    public void invalidateAll() {
+        tokens.clear();
+    }
+
+    @Override
+    public void purgeExpired() {
+        long now = nanoTime.getAsLong();
+        tokens.values().removeIf(entry -> now - entry.expiryNanos > 0);
+    }
+
+    private static final class Entry {
+        final String user;
+        volatile long expiryNanos;
+
+        Entry(String user, long expiryNanos) {
+            this.user = user;
+            this.expiryNanos = expiryNanos;
+        }
+    }
+}

@@ -1,0 +1,290 @@
+package io.quorate.engine.auth;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.command.AuthCommand;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.tck.TestStorageEnv;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/** Simple tokens, on a clock that the test turns. */
+class AuthenticationTest {
+    private static final long TTL = Duration.ofMinutes(5).toNanos();
+    private static final long WAIT = Duration.ofSeconds(7).toNanos();
+
+    private final StateMachine state =
+            StateMachine.open(
+                    new MemoryStorageProvider()
+                            .openState(TestStorageEnv.forDirectory(Path.of("unused"))));
+    private long now = Long.MAX_VALUE - WAIT / 2;
+    private long index;
+
+    /** The outcome of read index requests; incomplete while the member is partitioned. */
+    private CompletableFuture<Void> readIndex = CompletableFuture.completedFuture(null);
+
+    private Authentication authentication =
+            start(new SimpleTokenProvider(TTL, () -> now, new Random(1)));
+
+    private Authentication start(TokenProvider tokens) {
+        return new Authentication(state, tokens, () -> now, WAIT, () -> readIndex);
+    }
+
+    private void sync() {
+        authentication.sync(() -> CompletableFuture.completedFuture(null)).join();
+    }
+
+    /** Applies a login that another member has served. */
+    private String remoteLogin(String user) {
+        AuthCommand.Authenticate command = authentication.authenticate(user);
+        apply(command);
+        return command.tokenPrefix() + "." + (index - 1);
+    }
+
+    private void useJwt() {
+        var kind = new TokenConfig.Jwt("HS256", new byte[32], new byte[0], Duration.ofHours(1));
+        authentication = start(TokenProvider.of(kind, () -> now, InstantSource.system()));
+    }
+
+    private Result apply(AuthCommand command) {
+        LogPosition position = new LogPosition(++index, 1);
+        Result result = state.apply(command, state.auth().root(), position);
+        authentication.onApplied(command, result);
+        authentication.onAppliedIndex(index);
+        return result;
+    }
+
+    private void enableAuth() {
+        apply(new AuthCommand.UserAdd("root", "", false));
+        apply(new AuthCommand.UserGrantRole("root", "root"));
+        apply(new AuthCommand.UserAdd("u", "", false));
+        apply(new AuthCommand.Enable());
+        sync();
+    }
+
+    private String login(String user) {
+        AuthCommand.Authenticate command = authentication.authenticate(user);
+        return authentication.token(command, (Result.Authenticated) apply(command));
+    }
+
+    private Caller caller(String token) {
+        CompletableFuture<Caller> caller = authentication.caller(token);
+        assertTrue(caller.isDone());
+        return caller.join();
+    }
+
+    private static void assertRejected(EtcdError error, CompletableFuture<Caller> caller) {
+        assertTrue(caller.isDone());
+        var thrown = assertThrows(CompletionException.class, caller::join);
+        assertEquals(error, ((EtcdException) thrown.getCause()).error());
+    }
+
+    @Test
+    @Tag("SE-107")
+    void tokensAreIgnoredWhileAuthIsDisabled() {
+        assertEquals(Caller.ANONYMOUS, caller("nonsense"));
+    }
+
+    @Test
+    @Tag("SE-100")
+    @Tag("FL-78")
+    void useExtendsTokenTtl() {
+        enableAuth();
+        String token = login("u");
+        for (int i = 0; i < 3; i++) {
+            now += TTL;
+            authentication.tick();
+            assertEquals(new Caller("u", state.auth().revision()), caller(token));
+        }
+        now += TTL + 1;
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(token));
+        authentication.tick();
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(token));
+    }
+
+    @Test
+    @Tag("SE-100")
+    void tokenSuffixIsIndexBeforeLogin() {
+        enableAuth();
+        long before = index;
+        assertEquals("." + before, login("u").substring(16));
+    }
+
+    @Test
+    @Tag("SE-101")
+    void callerWaitsUntilLoginIsApplied() {
+        enableAuth();
+        AuthCommand.Authenticate command = authentication.authenticate("u");
+        var result = new Result.Authenticated(1, state.auth().revision(), index + 1);
+        CompletableFuture<Caller> early =
+                authentication.caller(authentication.token(command, result));
+        CompletableFuture<Caller> forged = authentication.caller("abc." + index);
+        CompletableFuture<Caller> tooFar = authentication.caller("abc." + (Long.MAX_VALUE - 1));
+        assertFalse(early.isDone() || forged.isDone() || tooFar.isDone());
+
+        apply(command);
+        assertEquals("u", early.join().user());
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, forged);
+        now += WAIT - 1;
+        authentication.tick();
+        assertFalse(tooFar.isDone());
+        now++;
+        authentication.tick();
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, tooFar);
+    }
+
+    @Test
+    @Tag("SE-110")
+    void tokensAreInvalidatedByUserDeletionPasswordChangeAndAuthDisable() {
+        enableAuth();
+        String deleted = login("u");
+        String root = login("root");
+        apply(new AuthCommand.UserDelete("u"));
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(deleted));
+        caller(root);
+        apply(new AuthCommand.UserChangePassword("root", ""));
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(root));
+        String again = login("root");
+        apply(new AuthCommand.Disable());
+        apply(new AuthCommand.Enable());
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(again));
+        String replaced = login("root");
+        authentication.onSnapshotInstalled();
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(replaced));
+    }
+
+    @Test
+    void loginReplayedAfterRestartGivesNoToken() {
+        enableAuth();
+        authentication = start(new SimpleTokenProvider(TTL, () -> now, new Random(2)));
+        String replayed = remoteLogin("u");
+        sync();
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(replayed));
+        assertEquals("u", caller(remoteLogin("u")).user());
+    }
+
+    @Test
+    void loginAppliedAfterPartitionLongerThanTtlGivesNoToken() {
+        enableAuth();
+        readIndex = new CompletableFuture<>();
+        now += TTL / 2;
+        authentication.tick();
+        now += TTL / 2 + 1;
+        String late = remoteLogin("u");
+        readIndex.complete(null);
+        authentication.tick();
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(late));
+        assertEquals("u", caller(remoteLogin("u")).user());
+    }
+
+    @Test
+    void idleMemberAcceptsRemoteTokenForNineTenthsOfTtl() {
+        enableAuth();
+        for (int tick = 0; tick < 1234; tick++) {
+            now += TTL / 100;
+            authentication.tick();
+        }
+        String token = remoteLogin("u");
+        now += TTL / 10 * 9;
+        assertEquals("u", caller(token).user());
+    }
+
+    @Test
+    void failedReadIndexIsNotASyncPoint() {
+        enableAuth();
+        readIndex = CompletableFuture.failedFuture(EtcdError.TIMEOUT.exception());
+        now += TTL + 1;
+        authentication.tick();
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.caller(remoteLogin("u")));
+    }
+
+    @Test
+    void jwtIsRejectedOnceItsCredentialsChanged() {
+        useJwt();
+        enableAuth();
+        var add = new AuthCommand.UserAdd("u", "", false);
+        var delete = new AuthCommand.UserDelete("u");
+        List<List<AuthCommand>> changes =
+                List.of(
+                        List.of(new AuthCommand.UserChangePassword("u", "")),
+                        List.of(delete, add),
+                        List.of(new AuthCommand.Disable(), new AuthCommand.Enable()),
+                        List.of(delete));
+        for (List<AuthCommand> change : changes) {
+            String token = login("u");
+            apply(new AuthCommand.UserChangePassword("root", ""));
+            assertEquals("u", caller(token).user(), "a change of another user must not matter");
+            change.forEach(this::apply);
+            assertRejected(EtcdError.AUTH_OLD_REVISION, authentication.caller(token));
+        }
+    }
+
+    @Test
+    void jwtFromBeforePasswordChangeStaysRejectedAfterSnapshotInstallAndRestart() {
+        useJwt();
+        enableAuth();
+        String old = login("u");
+        apply(new AuthCommand.UserChangePassword("u", ""));
+        String fresh = login("u");
+        for (Runnable event :
+                List.<Runnable>of(authentication::onSnapshotInstalled, this::useJwt)) {
+            event.run();
+            assertRejected(EtcdError.AUTH_OLD_REVISION, authentication.caller(old));
+            assertEquals("u", caller(fresh).user());
+        }
+    }
+
+    @Test
+    void waitingCallersFailOnClose() {
+        enableAuth();
+        CompletableFuture<Caller> waiting = authentication.caller("abc.99");
+        authentication.close();
+        assertRejected(EtcdError.STOPPED, waiting);
+        assertRejected(EtcdError.STOPPED, authentication.caller("abc.99"));
+    }
+
+    @Test
+    @Tag("FL-76")
+    void authTokenFlagIsParsedLikeEtcd() {
+        assertEquals(
+                TokenConfig.DEFAULT, TokenConfig.parse("simple", Duration.ZERO, Duration::parse));
+        Duration minute = Duration.ofMinutes(1);
+        assertEquals(
+                new TokenConfig.Simple(minute),
+                TokenConfig.parse("simple,a=b", minute, Duration::parse));
+        assertEquals(new TokenConfig.None(), TokenConfig.parse("", minute, Duration::parse));
+        for (String bad :
+                new String[] {
+                    "other",
+                    "simple,a",
+                    "simple,a=b,a=c",
+                    "simple,a=b=c",
+                    "jwt",
+                    "jwt,sign-method=none"
+                }) {
+            var thrown =
+                    assertThrows(
+                            IllegalArgumentException.class,
+                            () -> TokenConfig.parse(bad, minute, Duration::parse));
+            assertEquals("auth: invalid auth options", thrown.getMessage());
+        }
+    }
+}

@@ -1,0 +1,404 @@
+package io.quorate.engine.auth;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.JWSObject;
+
+import io.quorate.api.tls.pem.Pem;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.spec.ECGenParameterSpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+
+/** JSON Web Tokens, made and checked. */
+class JwtTokenProviderTest {
+    private static final byte[] NONE = {};
+    private static final Duration TTL = Duration.ofMinutes(5);
+    private static final Map<JwtAlgorithm, Pair> PAIRS = new EnumMap<>(JwtAlgorithm.class);
+
+    /**
+     * Made for this test: by {@code openssl genpkey}, and the others by {@code openssl ecparam}.
+     */
+    private static final Map<JwtAlgorithm, String> EC_KEYS =
+            Map.of(
+                    JwtAlgorithm.ES256,
+                    """
+                    -----BEGIN PRIVATE KEY-----
+                    MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgOAdezwAVt0yR9OBr
+                    +cRYJlog78UCi5qD9k5SXYpREDmhRANCAAR3ePsqpOH1TlYl4z4Zvyy5erSD+3TF
+                    sSsnaFuwj8THyglLhgn3jVP9Us+cd8OUg7BCylZmqdws/39JKp9gav+b
+                    -----END PRIVATE KEY-----
+                    """,
+                    JwtAlgorithm.ES384,
+                    """
+                    -----BEGIN EC PRIVATE KEY-----
+                    MIGkAgEBBDAp8vz/Im8KAfPC1jni22/+X9go3XLoks5DN9O1q0/fxHbIWR29WEOW
+                    Xzk3BXklpr+gBwYFK4EEACKhZANiAASdZl/X/CtQNkwNuuFsywBtRiY/aWgZL+bD
+                    75GW7g+4BlnHtrKp3VOwLx8YiAhRoA41O+c8rVXIGZFEb7CC6vJJyeluNoMvJRIl
+                    x527WbzwnXpdm2ulgspp/iRUwmGKCMg=
+                    -----END EC PRIVATE KEY-----
+                    """,
+                    JwtAlgorithm.ES512,
+                    """
+                    -----BEGIN EC PRIVATE KEY-----
+                    MIHcAgEBBEIAuZNZsE6SoCFXVRbBWoDttQ/PK4qJGwQginA+wDkuP9EExRopVhnU
+                    KBTDCAz7zxkty8A0zqQptKqWyMPhrXN4DCCgBwYFK4EEACOhgYkDgYYABAFKSvPy
+                    abJLgqGtK8nGfuiG73g5+8dcj9czRkpGEHvzPHExs17fs4ZAnuPgGAsdoS9Xy2QF
+                    gYgXT4W8pKh/PXapzgF4OyUUWrY8ZW676m9DL4GSW5LIw9a98bpA8rwZgvuxAGt+
+                    pNPjdYMvQ/P1+OLsTongy/G/gQvfscx00jISWHjhRA==
+                    -----END EC PRIVATE KEY-----
+                    """);
+
+    private Instant now = Instant.ofEpochSecond(1_000_000_000);
+
+    private record Pair(byte[] privateKey, byte[] publicKey) {}
+
+    private static Pair pair(JwtAlgorithm method) {
+        boolean rsa =
+                method.family == JwtAlgorithm.Family.RSA
+                        || method.family == JwtAlgorithm.Family.RSA_PSS;
+        // Keys of RSA do for all its methods, and take long to make.
+        return PAIRS.computeIfAbsent(
+                rsa ? JwtAlgorithm.RS256 : method, JwtTokenProviderTest::generate);
+    }
+
+    private static Pair generate(JwtAlgorithm method) {
+        try {
+            return switch (method.family) {
+                case HMAC -> new Pair(utf8("secret of " + method), NONE);
+                case EC -> ecPair(utf8(EC_KEYS.get(method)));
+                case RSA, RSA_PSS -> rsa();
+                case ED -> pair(KeyPairGenerator.getInstance("Ed25519").generateKeyPair());
+            };
+        } catch (IOException | GeneralSecurityException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static Pair rsa() throws GeneralSecurityException {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+        generator.initialize(2048);
+        return pair(generator.generateKeyPair());
+    }
+
+    private static Pair ecPair(byte[] file) throws IOException, GeneralSecurityException {
+        return new Pair(
+                file, pem("PUBLIC KEY", Pem.derivePublicKey("a", file).orElseThrow().getEncoded()));
+    }
+
+    private static Pair pair(KeyPair keys) {
+        return new Pair(
+                pem("PRIVATE KEY", keys.getPrivate().getEncoded()),
+                pem("PUBLIC KEY", keys.getPublic().getEncoded()));
+    }
+
+    private static byte[] pem(String title, byte[] der) {
+        String text = Base64.getMimeEncoder(64, utf8("\n")).encodeToString(der);
+        return utf8("-----BEGIN " + title + "-----\n" + text + "\n-----END " + title + "-----\n");
+    }
+
+    private static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private JwtTokenProvider tokens(JwtAlgorithm method, byte[] privateKey, byte[] publicKey) {
+        return new JwtTokenProvider(JwtKeys.of(method, privateKey, publicKey), TTL, () -> now);
+    }
+
+    private static String issue(JwtTokenProvider tokens, String user) {
+        return tokens.issue(user, tokens.prefix(), new Result.Authenticated(1, 42, 7));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("SE-102")
+    @Tag("SE-103")
+    void anyMemberWithKeyVerifiesToken(JwtAlgorithm method) {
+        Pair pair = pair(method);
+        JwtTokenProvider signer = tokens(method, pair.privateKey, NONE);
+        String token = issue(signer, "ü\"\\");
+        Caller caller = new Caller("ü\"\\", 42);
+        assertEquals(Optional.of(caller), signer.caller(token, 99));
+        if (pair.publicKey.length > 0) {
+            assertEquals(
+                    Optional.of(caller),
+                    tokens(method, pair.privateKey, pair.publicKey).caller(token, 99));
+            JwtTokenProvider verifier = tokens(method, NONE, pair.publicKey);
+            assertEquals(Optional.of(caller), verifier.caller(token, 99));
+            assertEquals(
+                    EtcdError.VERIFY_ONLY,
+                    assertThrows(EtcdException.class, () -> issue(verifier, "u")).error());
+        }
+        String[] parts = token.split("\\.");
+        String other = issue(signer, "root").split("\\.")[1];
+        for (String forged :
+                new String[] {
+                    parts[0] + "." + other + "." + parts[2],
+                    parts[0] + "." + parts[1] + ".",
+                    parts[0] + "." + parts[1],
+                    "." + parts[1] + "." + parts[2],
+                    token + "x",
+                    "",
+                    "..",
+                    encode("{\"alg\":\"none\"}") + "." + other + ".",
+                }) {
+            assertEquals(Optional.empty(), signer.caller(forged, 99), forged);
+        }
+    }
+
+    private static String encode(String text) {
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(utf8(text));
+    }
+
+    @Test
+    @Tag("SE-102")
+    void tokenIsValidUntilExpiry() {
+        JwtTokenProvider tokens = tokens(JwtAlgorithm.HS256, utf8("s"), NONE);
+        String token = issue(tokens, "u");
+        assertEquals(
+                "{\"exp\":1000000300,\"revision\":42,\"username\":\"u\"}",
+                new String(
+                        Base64.getUrlDecoder().decode(token.split("\\.")[1]),
+                        StandardCharsets.UTF_8));
+        now = now.plus(TTL).minusSeconds(1);
+        assertTrue(tokens.caller(token, 42).isPresent());
+        now = now.plusSeconds(1);
+        assertFalse(tokens.caller(token, 42).isPresent());
+    }
+
+    /** Made by others, with claims of their own. */
+    @Test
+    void extraClaimsAreIgnoredAndMissingClaimsRejected() {
+        assertEquals(
+                Optional.of(new Caller("u", 3)),
+                verifyClaims(
+                        "{\"a\":[1,{\"b\":null}], \"username\":\"u\""
+                                + " ,\"revision\":3.0,\"c\":true}"));
+        for (String claims :
+                new String[] {
+                    "{\"username\":\"u\"}",
+                    "{\"revision\":3}",
+                    "{\"username\":1,\"revision\":3}",
+                    "{\"username\":\"u\",\"revision\":\"3\"}",
+                    "{\"username\":\"u\",\"revision\":3,\"exp\":1}",
+                    "{\"username\":\"u\",\"revision\":3,\"nbf\":2000000000}",
+                    "{\"username\":\"u\",\"revision\":3",
+                    "{\"username\":\"u\",\"revision\":3}}",
+                    "[]",
+                    "",
+                    "{\"username\":" + "[".repeat(10_000),
+                }) {
+            assertEquals(Optional.empty(), verifyClaims(claims), claims);
+        }
+    }
+
+    private Optional<Caller> verifyClaims(String claims) {
+        String token = hmacToken("HmacSHA512", utf8("s"), "{\"alg\":\"HS512\"}", claims);
+        return tokens(JwtAlgorithm.HS512, utf8("s"), NONE).caller(token, 3);
+    }
+
+    /** Signs with the JDK, independently of the code under test. */
+    static String hmacToken(String algorithm, byte[] secret, String header, String claims) {
+        String signed = encode(header) + "." + encode(claims);
+        try {
+            Mac mac = Mac.getInstance(algorithm);
+            mac.init(new SecretKeySpec(secret, algorithm));
+            byte[] signature = mac.doFinal(utf8(signed));
+            return signed + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
+        } catch (GeneralSecurityException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 32, 63, 64, 65, 128, 129})
+    void hmacTokensMatchEtcdsEncodingForAnySecretLength(int length) {
+        byte[] secret = utf8("s".repeat(length));
+        String claims = "{\"exp\":1000000300,\"revision\":42,\"username\":\"u\"}";
+        for (int bits : new int[] {256, 384, 512}) {
+            String header = "{\"alg\":\"HS" + bits + "\",\"typ\":\"JWT\"}";
+            assertEquals(
+                    hmacToken("HmacSHA" + bits, secret, header, claims),
+                    issue(tokens(JwtAlgorithm.valueOf("HS" + bits), secret, NONE), "u"));
+        }
+    }
+
+    @Test
+    void tokenOfAnotherAlgorithmIsRejectedEvenWithTheSameKey() {
+        byte[] key = pair(JwtAlgorithm.RS256).privateKey;
+        String token = issue(tokens(JwtAlgorithm.RS512, key, NONE), "u");
+        assertEquals(Optional.empty(), tokens(JwtAlgorithm.RS256, key, NONE).caller(token, 42));
+    }
+
+    @Test
+    void rsaKeyOf1024BitsIsAccepted() throws GeneralSecurityException {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+        generator.initialize(1024);
+        Pair keys = pair(generator.generateKeyPair());
+        JwtTokenProvider tokens = tokens(JwtAlgorithm.RS256, keys.privateKey, keys.publicKey);
+        assertTrue(tokens.caller(issue(tokens, "u"), 42).isPresent());
+    }
+
+    /** RFC 7515, appendix A.1; RFC 8037, appendix A.4. */
+    @Test
+    void signaturesMatchRfcTestVectors() throws Exception {
+        Base64.Decoder base64 = Base64.getUrlDecoder();
+        JwtKeys hmac =
+                JwtKeys.of(
+                        JwtAlgorithm.HS256,
+                        base64.decode(
+                                "AyM1SysPpbyDfgZld3umj1qzKObwVMkoqQ-EstJQLr_T-1qS0gZH75aKtMN3Yj0i"
+                                        + "PS4hcgUuTwjAzZr1Z9CAow"),
+                        NONE);
+        assertTrue(
+                hmac.verify(
+                        JWSObject.parse(
+                                "eyJ0eXAiOiJKV1QiLA0KICJhbGciOiJIUzI1NiJ9.eyJpc3MiOiJqb2UiLA0KICJl"
+                                        + "eHAiOjEzMDA4MTkzODAsDQogImh0dHA6Ly9leGFtcGxlLmNvbS9pc19y"
+                                        + "b290Ijp0cnVlfQ."
+                                        + "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk")));
+        byte[] head = {0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20};
+        byte[] seed = base64.decode("nWGxne_9WmC6hEr0kuwsxERJxWl7MmkZcDusAxyuf2A");
+        byte[] der = Arrays.copyOf(head, head.length + seed.length);
+        System.arraycopy(seed, 0, der, head.length, seed.length);
+        JwtKeys ed = JwtKeys.of(JwtAlgorithm.EDDSA, pem("PRIVATE KEY", der), NONE);
+        assertTrue(
+                ed.verify(
+                        JWSObject.parse(
+                                "eyJhbGciOiJFZERTQSJ9.RXhhbXBsZSBvZiBFZDI1NTE5IHNpZ25pbmc."
+                                        + "hgyY0il_MGCjP0JzlnLWG1PPOt7-09PGcvMg3AIbQR6dWbhijcNR4ki4"
+                                        + "iylGjg5BhVsPt9g7sVvpAr_MuM0KAg")));
+        assertEquals(
+                "hgyY0il_MGCjP0JzlnLWG1PPOt7-09PGcvMg3AIbQR6dWbhijcNR4ki4iylGjg5BhVsPt9g7sVvpAr_M"
+                        + "uM0KAg",
+                new Ed25519Jws.Signer(Pem.privateKey("key", pem("PRIVATE KEY", der)))
+                        .sign(
+                                new JWSHeader(JWSAlgorithm.EdDSA),
+                                utf8("eyJhbGciOiJFZERTQSJ9.RXhhbXBsZSBvZiBFZDI1NTE5IHNpZ25pbmc"))
+                        .toString());
+    }
+
+    @Test
+    @Tag("FL-76")
+    void mismatchedKeysAreRejected(@TempDir Path directory) throws Exception {
+        Pair first = pair(JwtAlgorithm.RS256);
+        Pair second = generate(JwtAlgorithm.RS256);
+        assertRejected(
+                "auth: public and private keys don't match",
+                JwtAlgorithm.RS256,
+                first.privateKey,
+                second.publicKey);
+        assertRejected("auth: missing key data", JwtAlgorithm.RS256, NONE, NONE);
+        assertRejected("auth: missing key data", JwtAlgorithm.HS256, NONE, first.publicKey);
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> JwtKeys.of(JwtAlgorithm.ES384, pair(JwtAlgorithm.ES256).privateKey, NONE));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> JwtKeys.of(JwtAlgorithm.RS256, utf8("no key"), NONE));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> JwtKeys.of(JwtAlgorithm.EDDSA, first.privateKey, NONE));
+
+        Path file = Files.write(directory.resolve("key.pem"), first.privateKey);
+        String flag = "jwt,sign-method=PS384,ttl=PT1M,priv-key=" + file;
+        TokenConfig kind = TokenConfig.parse(flag, TTL, Duration::parse);
+        assertEquals(Duration.ofMinutes(1), ((TokenConfig.Jwt) kind).ttl());
+    }
+
+    private static void assertRejected(
+            String text, JwtAlgorithm method, byte[] privateKey, byte[] publicKey) {
+        var thrown =
+                assertThrows(
+                        IllegalArgumentException.class,
+                        () -> JwtKeys.of(method, privateKey, publicKey));
+        assertEquals(text, thrown.getMessage());
+    }
+
+    /** As openssl wrote keys before PKCS #8; some of those on curves above have that form too. */
+    @Test
+    void readsPkcs1Keys() {
+        Pair keys = pair(JwtAlgorithm.RS256);
+        JwtKeys.of(
+                JwtAlgorithm.RS256,
+                pem("RSA PRIVATE KEY", unwrapPkcs8(der(keys.privateKey))),
+                keys.publicKey);
+    }
+
+    /** The JDK writes such files, and {@code openssl ec -no_public}. */
+    @Test
+    @Tag("FL-76")
+    void ecKeyWithoutPublicPointRequiresPublicKey() throws Exception {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+        generator.initialize(new ECGenParameterSpec("secp256r1"));
+        Pair keys = pair(generator.generateKeyPair());
+        assertRejected(
+                "auth: the priv-key of --auth-token does not tell its public key; write that with"
+                        + " openssl pkey -in KEY -pubout -out PUB, and add pub-key=PUB",
+                JwtAlgorithm.ES256,
+                keys.privateKey,
+                NONE);
+        JwtKeys.of(JwtAlgorithm.ES256, keys.privateKey, keys.publicKey);
+    }
+
+    private static byte[] der(byte[] pem) {
+        String text = new String(pem, StandardCharsets.US_ASCII);
+        return Base64.getMimeDecoder().decode(text.replaceAll("-----[^-]*-----", ""));
+    }
+
+    /** The key in PKCS #8: what follows the version and the kind. */
+    private static byte[] unwrapPkcs8(byte[] pkcs8) {
+        int offset = skipHeader(pkcs8, 0);
+        offset = skip(pkcs8, offset);
+        offset = skip(pkcs8, offset);
+        return Arrays.copyOfRange(pkcs8, skipHeader(pkcs8, offset), skip(pkcs8, offset));
+    }
+
+    private static int skipHeader(byte[] der, int offset) {
+        int length = der[offset + 1] & 0xff;
+        return offset + 2 + (length < 128 ? 0 : length - 128);
+    }
+
+    private static int skip(byte[] der, int offset) {
+        int first = der[offset + 1] & 0xff;
+        int length = first;
+        if (first >= 128) {
+            length = 0;
+            for (int i = 0; i < first - 128; i++) {
+                length = length << 8 | der[offset + 2 + i] & 0xff;
+            }
+        }
+        return skipHeader(der, offset) + length;
+    }
+}

@@ -1,0 +1,147 @@
+package io.quorate.engine.formats.bbolt;
+
+import static io.quorate.engine.formats.bbolt.BoltFormat.ELEMENT_BYTES;
+import static io.quorate.engine.formats.bbolt.BoltFormat.HEADER_BYTES;
+import static io.quorate.engine.formats.bbolt.BoltFormat.PAGE_BYTES;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+
+/**
+ * The B+tree of one bucket, built from keys that come in order. A page is handed on as soon as it
+ * is full, so no more than one page of each level is in the heap.
+ */
+final class BucketTreeBuilder {
+    /** bbolt leaves room for later writes too. */
+    private static final int LEAF_FILL_BYTES = PAGE_BYTES * 9 / 10;
+
+    /**
+     * A branch page keeps one child back when it goes, so that its successor never has one only.
+     */
+    private static final int MIN_BRANCH_CHILDREN = 3;
+
+    private final PageSink pages;
+    private final int flags;
+    private final List<byte[]> keys = new ArrayList<>();
+    private final List<byte[]> values = new ArrayList<>();
+    private final List<Level> levels = new ArrayList<>();
+    private long leafBytes = HEADER_BYTES;
+
+    /**
+     * @param flags of every leaf element
+     */
+    BucketTreeBuilder(PageSink pages, int flags) {
+        this.pages = pages;
+        this.flags = flags;
+    }
+
+    void put(byte[] key, byte[] value) throws IOException {
+        checkKey(key);
+        long bytes = ELEMENT_BYTES + (long) key.length + value.length;
+        if (!keys.isEmpty() && leafBytes + bytes > LEAF_FILL_BYTES) {
+            byte[] last = keys.getLast();
+            flushLeaf();
+            checkOrder(last, key);
+        } else if (!keys.isEmpty()) {
+            checkOrder(keys.getLast(), key);
+        }
+        keys.add(key);
+        values.add(value);
+        leafBytes += bytes;
+    }
+
+    /** Whether all keys are still in the one leaf page, which is at most so large. */
+    boolean fitsIn(int bytes) {
+        return levels.isEmpty() && leafBytes <= bytes;
+    }
+
+    /** The keys of a tree that {@linkplain #fitsIn fits} in one leaf. */
+    List<byte[]> keys() {
+        return keys;
+    }
+
+    List<byte[]> values() {
+        return values;
+    }
+
+    /** Hands on what is left; answers the root page. */
+    long finish() throws IOException {
+        if (!keys.isEmpty() || levels.isEmpty()) flushLeaf();
+        int height = 0;
+        while (height < levels.size() - 1 || levels.get(height).keys.size() > 1) {
+            flushBranch(height++, 0);
+        }
+        return levels.get(height).children.getFirst();
+    }
+
+    private void flushLeaf() throws IOException {
+        byte[] first = keys.isEmpty() ? new byte[0] : keys.getFirst();
+        long id = pages.appendLeaf(keys, values, flags);
+        keys.clear();
+        values.clear();
+        leafBytes = HEADER_BYTES;
+        add(0, first, id);
+    }
+
+    private void add(int height, byte[] firstKey, long child) throws IOException {
+        if (height == levels.size()) levels.add(new Level());
+        Level level = levels.get(height);
+        long bytes = ELEMENT_BYTES + (long) firstKey.length;
+        boolean full = level.bytes + bytes > PAGE_BYTES;
+        if (full && level.keys.size() >= MIN_BRANCH_CHILDREN) flushBranch(height, 1);
+        level.add(firstKey, child);
+    }
+
+    /** Hands on the branch page of a level, but for the last {@code kept} children. */
+    private void flushBranch(int height, int kept) throws IOException {
+        Level level = levels.get(height);
+        int split = level.keys.size() - kept;
+        byte[] first = level.keys.getFirst();
+        long id =
+                pages.appendBranch(level.keys.subList(0, split), level.children.subList(0, split));
+        level.removeFirst(split);
+        add(height + 1, first, id);
+    }
+
+    /**
+     * Accepts keys above bbolt's limit of 32768 bytes. That limit applies to {@code Put} only: the
+     * page format has 32-bit key sizes, and bbolt reads such keys. A store may hold them as user or
+     * role names from before names were validated, and a backup must not fail or lose them.
+     */
+    private static void checkKey(byte[] key) {
+        if (key.length == 0) {
+            throw new IllegalArgumentException("bbolt does not allow an empty key");
+        }
+    }
+
+    private static void checkOrder(byte[] last, byte[] key) {
+        if (Arrays.compareUnsigned(last, key) >= 0) {
+            HexFormat hex = HexFormat.of();
+            throw new IllegalArgumentException(
+                    "key " + hex.formatHex(key) + " comes after " + hex.formatHex(last));
+        }
+    }
+
+    /** The branch page of a level that is being filled. */
+    private static final class Level {
+        private final List<byte[]> keys = new ArrayList<>();
+        private final List<Long> children = new ArrayList<>();
+        private long bytes = HEADER_BYTES;
+
+        void add(byte[] firstKey, long child) {
+            keys.add(firstKey);
+            children.add(child);
+            bytes += ELEMENT_BYTES + firstKey.length;
+        }
+
+        void removeFirst(int split) {
+            keys.subList(0, split).clear();
+            children.subList(0, split).clear();
+            bytes = HEADER_BYTES;
+            for (byte[] key : keys) bytes += ELEMENT_BYTES + key.length;
+        }
+    }
+}

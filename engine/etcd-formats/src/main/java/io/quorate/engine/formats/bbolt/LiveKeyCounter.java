@@ -1,0 +1,86 @@
+package io.quorate.engine.formats.bbolt;
+
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+
+/**
+ * Counts which of many keys are there, in 16 bytes of heap for each whatever its length: a key
+ * stands as the first 128 bits of its SHA-256. Open addressing with linear probing.
+ */
+final class LiveKeyCounter {
+    private static final int LONGS_PER_SLOT = 2;
+
+    private final MessageDigest sha = BoltFile.sha256();
+    private long[] table = new long[1 << 12];
+    private int count;
+
+    int count() {
+        return count;
+    }
+
+    void add(byte[] key) {
+        if (count * 2L >= table.length / LONGS_PER_SLOT) grow();
+        ByteBuffer digest = ByteBuffer.wrap(sha.digest(key));
+        if (insert(digest.getLong(), digest.getLong())) count++;
+    }
+
+    void remove(byte[] key) {
+        ByteBuffer digest = ByteBuffer.wrap(sha.digest(key));
+        int slot = find(digest.getLong(), digest.getLong());
+        if (isFree(slot)) return;
+        count--;
+        deleteSlot(slot);
+    }
+
+    private boolean insert(long high, long low) {
+        // Two zero words mark a free slot; no digest is ever expected to be that.
+        int slot = find(high, low);
+        if (!isFree(slot)) return false;
+        table[slot] = high;
+        table[slot + 1] = low;
+        return true;
+    }
+
+    /** The slot of the key, or the free one where it would be. */
+    private int find(long high, long low) {
+        int slot = homeSlot(low);
+        while (!isFree(slot) && (table[slot] != high || table[slot + 1] != low)) slot = next(slot);
+        return slot;
+    }
+
+    /** Frees a slot and moves up what was pushed past it. */
+    private void deleteSlot(int freed) {
+        int hole = freed;
+        for (int slot = next(hole); !isFree(slot); slot = next(slot)) {
+            int home = homeSlot(table[slot + 1]);
+            boolean staysInPlace =
+                    hole <= slot ? hole < home && home <= slot : hole < home || home <= slot;
+            if (staysInPlace) continue;
+            table[hole] = table[slot];
+            table[hole + 1] = table[slot + 1];
+            hole = slot;
+        }
+        table[hole] = 0;
+        table[hole + 1] = 0;
+    }
+
+    private void grow() {
+        long[] old = table;
+        table = new long[Math.multiplyExact(old.length, 2)];
+        for (int slot = 0; slot < old.length; slot += LONGS_PER_SLOT) {
+            if ((old[slot] | old[slot + 1]) != 0) insert(old[slot], old[slot + 1]);
+        }
+    }
+
+    private boolean isFree(int slot) {
+        return (table[slot] | table[slot + 1]) == 0;
+    }
+
+    private int homeSlot(long low) {
+        return (int) low & table.length - LONGS_PER_SLOT;
+    }
+
+    private int next(int slot) {
+        return slot + LONGS_PER_SLOT & table.length - 1;
+    }
+}

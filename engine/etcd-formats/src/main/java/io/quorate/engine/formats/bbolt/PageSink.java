@@ -1,0 +1,65 @@
+package io.quorate.engine.formats.bbolt;
+
+import static io.quorate.engine.formats.bbolt.BoltFormat.ELEMENT_BYTES;
+import static io.quorate.engine.formats.bbolt.BoltFormat.HEADER_BYTES;
+import static io.quorate.engine.formats.bbolt.BoltFormat.PAGE_BYTES;
+
+import java.io.IOException;
+import java.util.List;
+
+/** Where the pages of a growing file go, one after the other from page 3 on. */
+abstract class PageSink {
+    /** After the two meta pages and the freelist. */
+    static final int FIRST_PAGE_ID = 3;
+
+    private long nextId = FIRST_PAGE_ID;
+
+    /** Pages used so far. */
+    final long count() {
+        return nextId;
+    }
+
+    /** Appends a leaf page; answers its id. */
+    final long appendLeaf(List<byte[]> keys, List<byte[]> values, int flags) throws IOException {
+        long id = nextId;
+        int pages = pageCount(bytes(keys, values));
+        nextId += pages;
+        writeLeaf(id, pages, keys, values, flags);
+        return id;
+    }
+
+    /** Appends a branch page; answers its id. */
+    final long appendBranch(List<byte[]> keys, List<Long> children) throws IOException {
+        long id = nextId;
+        int pages = pageCount(bytes(keys, List.of()));
+        nextId += pages;
+        writeBranch(id, pages, keys, children);
+        return id;
+    }
+
+    abstract void writeLeaf(long id, int pages, List<byte[]> keys, List<byte[]> values, int flags)
+            throws IOException;
+
+    abstract void writeBranch(long id, int pages, List<byte[]> keys, List<Long> children)
+            throws IOException;
+
+    private static int pageCount(long bytes) {
+        return (int) ((bytes + PAGE_BYTES - 1) / PAGE_BYTES);
+    }
+
+    private static long bytes(List<byte[]> keys, List<byte[]> values) {
+        long bytes = HEADER_BYTES + (long) ELEMENT_BYTES * keys.size();
+        for (byte[] key : keys) bytes += key.length;
+        for (byte[] value : values) bytes += value.length;
+        return bytes;
+    }
+
+    /** Counts only. */
+    static final class Counting extends PageSink {
+        @Override
+        void writeLeaf(long id, int pages, List<byte[]> keys, List<byte[]> values, int flags) {}
+
+        @Override
+        void writeBranch(long id, int pages, List<byte[]> keys, List<Long> children) {}
+    }
+}

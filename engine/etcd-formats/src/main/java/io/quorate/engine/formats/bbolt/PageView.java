@@ -1,0 +1,114 @@
+package io.quorate.engine.formats.bbolt;
+
+import static io.quorate.engine.formats.bbolt.BoltFormat.BRANCH;
+import static io.quorate.engine.formats.bbolt.BoltFormat.BUCKET_LEAF_FLAG;
+import static io.quorate.engine.formats.bbolt.BoltFormat.ELEMENT_BYTES;
+import static io.quorate.engine.formats.bbolt.BoltFormat.HEADER_BYTES;
+import static io.quorate.engine.formats.bbolt.BoltFormat.LEAF;
+
+import io.quorate.spi.storage.StorageException;
+
+import java.util.Arrays;
+
+/** A branch or leaf page in the heap. All that it points at is checked to lie inside. */
+final class PageView {
+    private final byte[] bytes;
+    private final int pageOffset;
+    private final String location;
+    private final int flags;
+    private final int count;
+
+    /**
+     * @param pageOffset where the page starts in the bytes; it ends with them
+     * @param location the place of the page, for people
+     * @throws StorageException.CorruptionException for a page of another kind, or too small for its
+     *     elements
+     */
+    PageView(byte[] bytes, int pageOffset, String location) {
+        this.bytes = bytes;
+        this.pageOffset = pageOffset;
+        this.location = location;
+        if (bytes.length - pageOffset < HEADER_BYTES) throw corrupt("is cut off");
+        this.flags = BoltFormat.u16(bytes, pageOffset + 8);
+        this.count = BoltFormat.u16(bytes, pageOffset + 10);
+        if (flags != LEAF && flags != BRANCH) {
+            throw corrupt(
+                    "has flags 0x" + Integer.toHexString(flags) + ", neither branch nor leaf");
+        }
+        if ((long) HEADER_BYTES + (long) count * ELEMENT_BYTES > bytes.length - pageOffset) {
+            throw corrupt("has " + count + " elements, more than fit");
+        }
+        if (flags == BRANCH && count == 0) throw corrupt("is a branch without children");
+    }
+
+    boolean isLeaf() {
+        return flags == LEAF;
+    }
+
+    int count() {
+        return count;
+    }
+
+    byte[] key(int i) {
+        int element = element(i);
+        long offset = keyOffset(element);
+        return slice(element, offset, keyBytes(element));
+    }
+
+    /** The value of a leaf element. */
+    byte[] value(int i) {
+        int element = element(i);
+        return slice(element, keyOffset(element) + keyBytes(element), u32(element + 12));
+    }
+
+    /** Whether the value of a leaf element is a bucket. */
+    boolean isBucket(int i) {
+        return (u32(element(i)) & BUCKET_LEAF_FLAG) != 0;
+    }
+
+    /** The page below a branch element. */
+    long child(int i) {
+        return BoltFormat.u64(bytes, element(i) + 8);
+    }
+
+    int compareKey(int i, byte[] key) {
+        int element = element(i);
+        long offset = keyOffset(element);
+        long size = keyBytes(element);
+        checkBounds(element, offset, size);
+        int start = element + (int) offset;
+        return Arrays.compareUnsigned(bytes, start, start + (int) size, key, 0, key.length);
+    }
+
+    private int element(int i) {
+        return pageOffset + HEADER_BYTES + i * ELEMENT_BYTES;
+    }
+
+    private long keyOffset(int element) {
+        return u32(isLeaf() ? element + 4 : element);
+    }
+
+    private long keyBytes(int element) {
+        return u32(isLeaf() ? element + 8 : element + 4);
+    }
+
+    private long u32(int offset) {
+        return BoltFormat.u32(bytes, offset) & 0xFFFF_FFFFL;
+    }
+
+    private byte[] slice(int element, long offset, long size) {
+        checkBounds(element, offset, size);
+        int start = element + (int) offset;
+        return Arrays.copyOfRange(bytes, start, start + (int) size);
+    }
+
+    private void checkBounds(int element, long offset, long size) {
+        if (element + offset + size > bytes.length) {
+            throw corrupt("has a key or value that ends outside of it");
+        }
+    }
+
+    StorageException.CorruptionException corrupt(String problem) {
+        return BoltFile.corrupt(location + " " + problem);
+    }
+}

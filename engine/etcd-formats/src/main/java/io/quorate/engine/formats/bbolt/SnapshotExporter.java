@@ -1,0 +1,165 @@
+package io.quorate.engine.formats.bbolt;
+
+import io.quorate.engine.state.compat.CompatibilityMode;
+import io.quorate.engine.state.membership.MemberJson;
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.ReadView;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * A state in etcd's buckets (DD-05, MA-17). All ten are there, empty or not; the keys of the v2 API
+ * are in two more, which etcd leaves alone, once there is one. What etcd keeps beside the keys and
+ * this server elsewhere is added to {@code meta}: {@code consistent_index} and {@code term} from
+ * the view's position, {@code confState} from the members, {@code storageVersion} from the cluster
+ * version; and to {@code auth} its first revision.
+ */
+public final class SnapshotExporter implements BoltContent {
+    private static final byte[] CLUSTER_VERSION = utf8("clusterVersion");
+    private static final byte[] AUTH_REVISION = utf8("authRevision");
+    private static final byte[] CONF_STATE = utf8("confState");
+    private static final byte[] CONSISTENT_INDEX = utf8("consistent_index");
+    private static final byte[] STORAGE_VERSION = utf8("storageVersion");
+    private static final byte[] TERM = utf8("term");
+
+    private static final List<Keyspace> BY_NAME =
+            Keyspaces.ALL.stream().sorted(Comparator.comparing(Keyspace::name)).toList();
+
+    private static final Set<Keyspace> V2_KEYSPACES =
+            Set.of(Keyspaces.V2_NODES, Keyspaces.V2_EVENTS);
+
+    private final ReadView view;
+    private final boolean includeV2Store;
+
+    /**
+     * @param view stays the caller's; open as long as this is fed
+     */
+    public SnapshotExporter(ReadView view) {
+        this(view, true);
+    }
+
+    private SnapshotExporter(ReadView view, boolean includeV2Store) {
+        this.view = view;
+        this.includeV2Store = includeV2Store;
+    }
+
+    /** The ten buckets alone, for a receiver that gets the keys of the v2 API another way. */
+    public static SnapshotExporter withoutV2Store(ReadView view) {
+        return new SnapshotExporter(view, false);
+    }
+
+    /**
+     * Version of the storage as etcd names it, {@code 3.7.0}; empty before 3.6, which stored none
+     * (MA-15, DD-07).
+     */
+    public Optional<String> storageVersion() {
+        return Optional.ofNullable(view.get(Keyspaces.CLUSTER, CLUSTER_VERSION))
+                .map(bytes -> new String(bytes, StandardCharsets.UTF_8))
+                .filter(SnapshotExporter::persistsStorageVersion);
+    }
+
+    private static boolean persistsStorageVersion(String version) {
+        String[] parts = version.split("\\.");
+        int major = Integer.parseInt(parts[0]);
+        return major > 3 || major == 3 && Integer.parseInt(parts[1]) >= 6;
+    }
+
+    @Override
+    public void writeTo(Sink sink) throws IOException {
+        boolean exportV2Store = includeV2Store && hasV2Data();
+        for (Keyspace keyspace : BY_NAME) {
+            if (!exportV2Store && V2_KEYSPACES.contains(keyspace)) continue;
+            sink.beginBucket(utf8(keyspace.name()));
+            if (keyspace.equals(Keyspaces.META)) writeTo(meta(), sink);
+            else if (keyspace.equals(Keyspaces.AUTH)) writeTo(auth(), sink);
+            else writeTo(keyspace, sink);
+        }
+    }
+
+    private boolean hasV2Data() {
+        try (Cursor nodes = view.cursor(Keyspaces.V2_NODES, null, null, false)) {
+            return nodes.next();
+        }
+    }
+
+    private void writeTo(Keyspace keyspace, Sink sink) throws IOException {
+        try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
+            while (cursor.next()) sink.put(cursor.key(), cursor.value());
+        }
+    }
+
+    private static void writeTo(Map<byte[], byte[]> entries, Sink sink) throws IOException {
+        for (Map.Entry<byte[], byte[]> entry : entries.entrySet()) {
+            sink.put(entry.getKey(), entry.getValue());
+        }
+    }
+
+    private Map<byte[], byte[]> meta() {
+        Map<byte[], byte[]> meta = readAll(Keyspaces.META);
+        meta.remove(utf8(CompatibilityMode.META_KEY));
+        meta.put(CONSISTENT_INDEX, encodeLong(view.applied().index()));
+        meta.put(TERM, encodeLong(view.applied().term()));
+        meta.computeIfAbsent(CONF_STATE, missing -> confState());
+        storageVersion().ifPresent(version -> meta.put(STORAGE_VERSION, utf8(version)));
+        return meta;
+    }
+
+    private Map<byte[], byte[]> auth() {
+        Map<byte[], byte[]> auth = readAll(Keyspaces.AUTH);
+        auth.putIfAbsent(AUTH_REVISION, encodeLong(1));
+        return auth;
+    }
+
+    /** A keyspace of a few rows, in the heap. */
+    private Map<byte[], byte[]> readAll(Keyspace keyspace) {
+        Map<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
+        try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
+            while (cursor.next()) entries.put(cursor.key(), cursor.value());
+        }
+        return entries;
+    }
+
+    /** The JSON that Go makes of raft's ConfState. */
+    private byte[] confState() {
+        List<Member> members = new ArrayList<>();
+        try (Cursor cursor = view.cursor(Keyspaces.MEMBERS, null, null, false)) {
+            while (cursor.next()) members.add(MemberJson.read(cursor.value()));
+        }
+        return utf8(
+                "{"
+                        + ids("voters", members.stream().filter(m -> !m.learner()).toList())
+                        + ids("learners", members.stream().filter(Member::learner).toList())
+                        + "\"auto_leave\":false}");
+    }
+
+    private static String ids(String name, List<Member> members) {
+        if (members.isEmpty()) return "";
+        return members.stream()
+                .map(Member::id)
+                .sorted(Long::compareUnsigned)
+                .map(Long::toUnsignedString)
+                .collect(Collectors.joining(",", "\"" + name + "\":[", "],"));
+    }
+
+    private static byte[] encodeLong(long value) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(value).array();
+    }
+
+    private static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+}

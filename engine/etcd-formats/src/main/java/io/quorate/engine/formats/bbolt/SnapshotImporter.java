@@ -1,0 +1,183 @@
+package io.quorate.engine.formats.bbolt;
+
+import io.quorate.engine.state.membership.MemberJson;
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.state.schema.KeyRecords;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.v2store.V2RecordSink;
+import io.quorate.engine.v2store.V2Store;
+import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StorageException;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * Feeds a snapshot file into a state of a new cluster (UT-04): the keys and all that belongs to
+ * them as they are, the members replaced, and what tells of the old cluster's log left out.
+ */
+public final class SnapshotImporter {
+    private static final byte[] SCHEDULED_COMPACTION = utf8("scheduledCompactRev");
+
+    /** Derived again from the new cluster whenever it is asked for. */
+    private static final Set<String> EXCLUDED_META_KEYS =
+            Set.of("confState", "consistent_index", "storageVersion", "term");
+
+    private final BoltFile file;
+    private final List<Member> members;
+    private final OptionalLong bumpedRevision;
+    private final Optional<V2Store> v2Store;
+
+    /**
+     * @param members of the new cluster
+     * @param bumpedRevision revision to end with, above all in the file, and to mark as compacted,
+     *     so that watchers of the old cluster hear that they have missed something (UT-05)
+     * @param v2Store the keys of the v2 API where the file does not have them; empty to take the
+     *     file's
+     */
+    public SnapshotImporter(
+            BoltFile file,
+            List<Member> members,
+            OptionalLong bumpedRevision,
+            Optional<V2Store> v2Store) {
+        this.file = file;
+        this.members = List.copyOf(members);
+        this.bumpedRevision = bumpedRevision;
+        this.v2Store = v2Store;
+    }
+
+    /**
+     * Feeds all keyspaces; the commit is the caller's. The heap holds a few pages of the file.
+     *
+     * @throws StorageException.CorruptionException for a file that is damaged, or that has buckets
+     *     that no etcd has; {@link SnapshotStatus#of} finds the damage before anything is written
+     */
+    public void importInto(SnapshotInstaller installer) {
+        rejectUnknownBuckets();
+        Map<Keyspace, Map<byte[], byte[]>> v2Records =
+                v2Store.map(store -> v2Records(store::exportWithNewIndex)).orElse(Map.of());
+        for (Keyspace keyspace : Keyspaces.ALL) {
+            if (v2Records.containsKey(keyspace)) {
+                importInto(keyspace, v2Records.get(keyspace), installer);
+            } else if (keyspace.equals(Keyspaces.KEY)) importKeys(installer);
+            else if (keyspace.equals(Keyspaces.META)) importMeta(installer);
+            else if (keyspace.equals(Keyspaces.MEMBERS)) importMembers(installer);
+            else if (!keyspace.equals(Keyspaces.MEMBERS_REMOVED)) copyBucket(keyspace, installer);
+        }
+    }
+
+    /**
+     * As {@link #importInto(SnapshotInstaller)}, for a member of the cluster that the file is from:
+     * the members stay.
+     *
+     * @param overrides keyspaces that are not taken from the file, each with its rows in order
+     */
+    public static void importForSameCluster(
+            BoltFile file,
+            Map<Keyspace, Map<byte[], byte[]>> overrides,
+            SnapshotInstaller installer) {
+        var importer =
+                new SnapshotImporter(file, List.of(), OptionalLong.empty(), Optional.empty());
+        importer.rejectUnknownBuckets();
+        for (Keyspace keyspace : Keyspaces.ALL) {
+            if (overrides.containsKey(keyspace)) {
+                importInto(keyspace, overrides.get(keyspace), installer);
+            } else if (keyspace.equals(Keyspaces.META)) importer.importMeta(installer);
+            else importer.copyBucket(keyspace, installer);
+        }
+    }
+
+    /** The rows that a tree hands on, sorted, in the heap as the tree is. */
+    public static Map<Keyspace, Map<byte[], byte[]>> v2Records(Consumer<V2RecordSink> producer) {
+        Map<byte[], byte[]> nodeRecords = new TreeMap<>(Arrays::compareUnsigned);
+        Map<byte[], byte[]> events = new TreeMap<>(Arrays::compareUnsigned);
+        producer.accept(
+                new V2RecordSink() {
+                    @Override
+                    public void put(Table table, byte[] key, byte[] record) {
+                        (table == Table.NODES ? nodeRecords : events).put(key, record);
+                    }
+
+                    @Override
+                    public void delete(Table table, byte[] key) {
+                        throw new AssertionError("a copy removes nothing");
+                    }
+                });
+        return Map.of(Keyspaces.V2_NODES, nodeRecords, Keyspaces.V2_EVENTS, events);
+    }
+
+    /** The file may be another program's, and what we do not know we could only lose. */
+    private void rejectUnknownBuckets() {
+        Set<String> known = Set.copyOf(Keyspaces.ALL.stream().map(Keyspace::name).toList());
+        for (byte[] bucket : file.buckets()) {
+            String name = new String(bucket, StandardCharsets.UTF_8);
+            if (!known.contains(name)) {
+                throw new StorageException.IncompatibleFormatException(
+                        file.path()
+                                + " has a bucket \""
+                                + name
+                                + "\", which no snapshot of etcd 3.0 to 3.7 has; give a file that"
+                                + " \"etcdctl snapshot save\" wrote");
+            }
+        }
+    }
+
+    private void importKeys(SnapshotInstaller installer) {
+        copyBucket(Keyspaces.KEY, installer);
+        // etcd's own form: a row with nothing in it.
+        if (bumpedRevision.isPresent()) {
+            installer.put(
+                    Keyspaces.KEY, KeyRecords.revisionKey(bumpedRevision.getAsLong()), new byte[0]);
+        }
+    }
+
+    private void importMeta(SnapshotInstaller installer) {
+        TreeMap<byte[], byte[]> meta = new TreeMap<>(Arrays::compareUnsigned);
+        try (Cursor cursor = cursor(Keyspaces.META)) {
+            while (cursor.next()) {
+                String name = new String(cursor.key(), StandardCharsets.UTF_8);
+                if (!EXCLUDED_META_KEYS.contains(name)) meta.put(cursor.key(), cursor.value());
+            }
+        }
+        if (bumpedRevision.isPresent()) {
+            meta.put(SCHEDULED_COMPACTION, KeyRecords.revisionKey(bumpedRevision.getAsLong()));
+        }
+        importInto(Keyspaces.META, meta, installer);
+    }
+
+    private void importMembers(SnapshotInstaller installer) {
+        TreeMap<byte[], byte[]> records = new TreeMap<>(Arrays::compareUnsigned);
+        for (Member member : members) {
+            records.put(utf8(Long.toHexString(member.id())), MemberJson.write(member));
+        }
+        importInto(Keyspaces.MEMBERS, records, installer);
+    }
+
+    private void copyBucket(Keyspace keyspace, SnapshotInstaller installer) {
+        try (Cursor cursor = cursor(keyspace)) {
+            while (cursor.next()) installer.put(keyspace, cursor.key(), cursor.value());
+        }
+    }
+
+    private static void importInto(
+            Keyspace keyspace, Map<byte[], byte[]> records, SnapshotInstaller installer) {
+        records.forEach((key, value) -> installer.put(keyspace, key, value));
+    }
+
+    private Cursor cursor(Keyspace keyspace) {
+        return file.cursor(utf8(keyspace.name()), null, null);
+    }
+
+    private static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+}

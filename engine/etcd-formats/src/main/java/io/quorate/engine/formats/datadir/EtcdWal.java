@@ -1,0 +1,162 @@
+package io.quorate.engine.formats.datadir;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.quorate.api.proto.datadir.Entry;
+import io.quorate.api.proto.datadir.HardState;
+import io.quorate.api.proto.datadir.Record;
+import io.quorate.api.proto.datadir.SnapshotMark;
+import io.quorate.spi.storage.StorageException;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * A write-ahead log of etcd's: files named by their number and the index of their first entry, both
+ * in sixteen hexadecimal digits.
+ */
+final class EtcdWal {
+    private static final Pattern NAME = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})\\.wal");
+
+    private final Path directory;
+    private final List<Path> files;
+    private final long firstIndex;
+
+    private EtcdWal(Path directory, List<Path> files, long firstIndex) {
+        this.directory = directory;
+        this.files = files;
+        this.firstIndex = firstIndex;
+    }
+
+    /**
+     * Finds the files.
+     *
+     * @throws StorageException.IncompatibleFormatException where there are none
+     * @throws StorageException.CorruptionException where one is missing
+     */
+    static EtcdWal open(Path directory) throws IOException {
+        List<Path> files = new ArrayList<>();
+        long first = 0;
+        long expected = 0;
+        for (Path file : sorted(directory)) {
+            Matcher name = NAME.matcher(file.getFileName().toString());
+            if (!name.matches()) continue;
+            long sequence = Long.parseUnsignedLong(name.group(1), 16);
+            if (files.isEmpty()) first = Long.parseUnsignedLong(name.group(2), 16);
+            else if (sequence != expected) {
+                throw new StorageException.CorruptionException(
+                        "%s has no file of number %016x, but later ones; put it back"
+                                .formatted(directory, expected),
+                        null);
+            }
+            expected = sequence + 1;
+            files.add(file);
+        }
+        if (files.isEmpty()) {
+            throw new StorageException.IncompatibleFormatException(
+                    directory
+                            + " has no write-ahead log of an etcd; if that is elsewhere, put a link"
+                            + " to it there");
+        }
+        return new EtcdWal(directory, files, first);
+    }
+
+    private static List<Path> sorted(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) return List.of();
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.sorted().toList();
+        }
+    }
+
+    /** The one that an etcd writes to while it runs. */
+    Path lastFile() {
+        return files.getLast();
+    }
+
+    /** Whether no entry before the first that is there was ever dropped. */
+    boolean startsAtIndexZero() {
+        return firstIndex == 0;
+    }
+
+    /** The snapshots whose place in the log is still there; reads the whole log. */
+    Set<WalPosition> snapshots() throws IOException {
+        Set<WalPosition> positions = new HashSet<>();
+        try (EtcdWalReader reader = new EtcdWalReader(files)) {
+            for (Optional<Record> next = reader.next(); next.isPresent(); next = reader.next()) {
+                if (next.get().getKind() == Record.Kind.SNAPSHOT) {
+                    SnapshotMark snapshot = SnapshotMark.parseFrom(next.get().getData());
+                    positions.add(new WalPosition(snapshot.getIndex(), snapshot.getTerm()));
+                }
+            }
+        } catch (InvalidProtocolBufferException e) {
+            throw decodeFailure(e);
+        }
+        return positions;
+    }
+
+    /**
+     * Hands on every entry behind a place, in order, and each index once. A later entry may take
+     * the place of an earlier one that was not committed; so an entry is held back until the log
+     * says that it is, or ends.
+     *
+     * @return the index up to which the log itself says that entries are committed
+     */
+    long replay(WalPosition from, Consumer<Entry> consumer) throws IOException {
+        List<Entry> uncommitted = new ArrayList<>();
+        long deliveredIndex = from.index();
+        long committed = from.index();
+        try (EtcdWalReader reader = new EtcdWalReader(files)) {
+            for (Optional<Record> next = reader.next(); next.isPresent(); next = reader.next()) {
+                Record record = next.get();
+                if (record.getKind() == Record.Kind.ENTRY) {
+                    buffer(Entry.parseFrom(record.getData()), deliveredIndex, uncommitted, reader);
+                } else if (record.getKind() == Record.Kind.STATE) {
+                    long commit = HardState.parseFrom(record.getData()).getCommit();
+                    committed = Math.max(committed, commit);
+                    deliveredIndex +=
+                            deliver(
+                                    uncommitted,
+                                    Math.clamp(commit - deliveredIndex, 0, uncommitted.size()),
+                                    consumer);
+                }
+            }
+        } catch (InvalidProtocolBufferException e) {
+            throw decodeFailure(e);
+        }
+        deliver(uncommitted, uncommitted.size(), consumer);
+        return committed;
+    }
+
+    private static void buffer(
+            Entry entry, long deliveredIndex, List<Entry> uncommitted, EtcdWalReader reader) {
+        long position = entry.getIndex() - deliveredIndex - 1;
+        if (position < 0) return;
+        if (position > uncommitted.size()) {
+            throw reader.corrupt("misses the entries before index " + entry.getIndex());
+        }
+        uncommitted.subList((int) position, uncommitted.size()).clear();
+        uncommitted.add(entry);
+    }
+
+    private static int deliver(List<Entry> uncommitted, int count, Consumer<Entry> consumer) {
+        List<Entry> first = uncommitted.subList(0, count);
+        first.forEach(consumer);
+        first.clear();
+        return count;
+    }
+
+    private StorageException.CorruptionException decodeFailure(InvalidProtocolBufferException e) {
+        return new StorageException.CorruptionException(
+                directory + " has a record that is whole and no etcd reads: " + e.getMessage(), e);
+    }
+}

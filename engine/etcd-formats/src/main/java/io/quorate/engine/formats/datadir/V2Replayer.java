@@ -1,0 +1,156 @@
+package io.quorate.engine.formats.datadir;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.quorate.api.proto.datadir.ConfChange;
+import io.quorate.api.proto.datadir.Entry;
+import io.quorate.api.proto.datadir.LoggedRequest;
+import io.quorate.api.proto.datadir.V2Request;
+import io.quorate.engine.v2store.V2Command;
+import io.quorate.engine.v2store.V2RecordSink;
+import io.quorate.engine.v2store.V2Store;
+import io.quorate.spi.storage.StorageException;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Does to a tree what the entries of etcd's log did to its v2 store. */
+final class V2Replayer {
+    private static final Set<String> METHODS = Set.of("PUT", "POST", "DELETE", "QGET", "SYNC");
+
+    /** Where etcd keeps its members and the version of the cluster. */
+    private static final String CLUSTER_PREFIX = "/0/";
+
+    private final V2Store store;
+    private final V2Membership members;
+    private final long consistentIndex;
+    private final List<byte[]> unappliedV3Requests = new ArrayList<>();
+    private long lastIndex;
+
+    /**
+     * @param consistentIndex index up to which the store of the v3 API has what the log tells of it
+     */
+    V2Replayer(V2Store store, V2Membership members, long consistentIndex) {
+        this.store = store;
+        this.members = members;
+        this.consistentIndex = consistentIndex;
+    }
+
+    /** Index of the last entry; 0 without any. */
+    long lastIndex() {
+        return lastIndex;
+    }
+
+    /** Requests of the v3 API that its store does not have yet. */
+    List<byte[]> unappliedV3Requests() {
+        return unappliedV3Requests;
+    }
+
+    void apply(Entry entry) {
+        lastIndex = entry.getIndex();
+        try {
+            switch (entry.getKind()) {
+                case NORMAL -> applyNormal(entry.getData());
+                case CONF_CHANGE ->
+                        consumeIndexes(members.apply(ConfChange.parseFrom(entry.getData())));
+                case CONF_CHANGE_V2, UNRECOGNIZED ->
+                        throw new InvalidProtocolBufferException("an entry of an unknown kind");
+            }
+        } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+            throw new StorageException.CorruptionException(
+                    "entry %d of the log is none that etcd 2.3 to 3.4 reads: %s"
+                            .formatted(entry.getIndex(), e.getMessage()),
+                    e);
+        }
+    }
+
+    private void applyNormal(ByteString data) throws InvalidProtocolBufferException {
+        if (data.isEmpty()) {
+            // A leader begins its term with one.
+            return;
+        }
+        V2Request request = V2Request.parseFrom(data);
+        if (!METHODS.contains(request.getMethod().toStringUtf8())) {
+            LoggedRequest logged = LoggedRequest.parseFrom(data);
+            if (!logged.getClusterVersionSet().isEmpty()
+                    || !logged.getClusterMemberAttrSet().isEmpty()) {
+                throw new StorageException.IncompatibleFormatException(
+                        "the log was written by etcd 3.5 or newer; restore what its \"etcdctl"
+                                + " snapshot save\" wrote, or its member/snap/db with"
+                                + " --skip-hash-check");
+            }
+            if (!logged.hasV2()) {
+                boolean mutates = logged.getRange().isEmpty() && logged.getAuthenticate().isEmpty();
+                if (mutates && lastIndex > consistentIndex) {
+                    unappliedV3Requests.add(data.toByteArray());
+                }
+                return;
+            }
+            request = logged.getV2();
+        }
+        String path = request.getPath().toStringUtf8();
+        if (path.startsWith(CLUSTER_PREFIX)) {
+            consumeIndexes(members.write(path, request.getValue().toStringUtf8()) ? 1 : 0);
+        } else {
+            apply(request);
+        }
+    }
+
+    private void consumeIndexes(int indexes) {
+        for (int i = 0; i < indexes; i++) {
+            store.recordClusterChange(V2RecordSink.DISCARD);
+        }
+    }
+
+    private void apply(V2Request request) {
+        switch (request.getMethod().toStringUtf8()) {
+            case "PUT" -> store.apply(put(request), V2RecordSink.DISCARD);
+            case "POST" -> store.apply(createInOrder(request), V2RecordSink.DISCARD);
+            case "DELETE" -> store.apply(delete(request), V2RecordSink.DISCARD);
+            case "SYNC" ->
+                    store.apply(new V2Command.Expire(request.getTime()), V2RecordSink.DISCARD);
+            default -> {
+                // A read that went through the log.
+            }
+        }
+    }
+
+    private static V2Command put(V2Request request) {
+        return V2Command.put(
+                request.getPath().toStringUtf8(),
+                request.getValue().toStringUtf8(),
+                request.getDir(),
+                request.hasPrevExist() ? Optional.of(request.getPrevExist()) : Optional.empty(),
+                expected(request),
+                request.getExpiration(),
+                request.getRefresh(),
+                0);
+    }
+
+    private static V2Command createInOrder(V2Request request) {
+        return new V2Command.Create(
+                request.getPath().toStringUtf8(),
+                request.getValue().toStringUtf8(),
+                request.getDir(),
+                true,
+                request.getExpiration(),
+                0);
+    }
+
+    private static V2Command delete(V2Request request) {
+        return V2Command.delete(
+                request.getPath().toStringUtf8(),
+                request.getDir(),
+                request.getRecursive(),
+                expected(request),
+                0);
+    }
+
+    private static V2Command.Precondition expected(V2Request request) {
+        return new V2Command.Precondition(
+                request.getPrevValue().toStringUtf8(), request.getPrevIndex());
+    }
+}

@@ -1,0 +1,144 @@
+package io.quorate.engine.formats.datadir;
+
+import io.quorate.api.common.JsonReader;
+import io.quorate.engine.v2store.ChildMap;
+import io.quorate.engine.v2store.V2Node;
+import io.quorate.engine.v2store.V2Path;
+import io.quorate.engine.v2store.V2Store;
+import io.quorate.engine.v2store.V2StoreLoader;
+
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+
+/** The v2 store as a snapshot has it: one JSON object with all nodes in each other. */
+final class V2StoreJsonReader {
+    /** Go's time without a value. */
+    static final String GO_ZERO_TIME = "0001-01-01T00:00:00Z";
+
+    private final JsonReader json;
+    private final V2StoreLoader loader;
+    private final BiConsumer<String, String> clusterNodes;
+
+    private V2StoreJsonReader(
+            JsonReader json, V2StoreLoader loader, BiConsumer<String, String> clusterNodes) {
+        this.json = json;
+        this.loader = loader;
+        this.clusterNodes = clusterNodes;
+    }
+
+    /**
+     * Reads all nodes.
+     *
+     * @param loader takes those of clients
+     * @param clusterNodes takes path and value of the other files
+     * @throws IllegalArgumentException for another text
+     */
+    static void read(String text, V2StoreLoader loader, BiConsumer<String, String> clusterNodes) {
+        JsonReader json = new JsonReader(text);
+        for (boolean more = json.beginObject(); more; more = json.moreFields()) {
+            switch (json.name()) {
+                case "Root" -> new V2StoreJsonReader(json, loader, clusterNodes).readTree();
+                case "CurrentIndex" -> loader.setIndex(Long.parseLong(json.literal()));
+                default -> json.skip();
+            }
+        }
+        json.end();
+    }
+
+    /** A node whose JSON object has been opened but not yet closed. */
+    private static final class OpenNode {
+        final String path;
+        boolean moreFields;
+        boolean inChildren;
+        boolean moreChildren;
+        boolean directory;
+        String value = "";
+        long created;
+        long modified;
+        long expires;
+
+        OpenNode(String path, boolean moreFields) {
+            this.path = path;
+            this.moreFields = moreFields;
+        }
+    }
+
+    /** Reads the tree without recursion, because clients choose its depth. */
+    private void readTree() {
+        Deque<OpenNode> stack = new ArrayDeque<>();
+        stack.push(new OpenNode(V2Path.ROOT, json.beginObject()));
+        while (!stack.isEmpty()) {
+            OpenNode node = stack.peek();
+            if (node.moreChildren) {
+                stack.push(new OpenNode(childPath(node.path), json.beginObject()));
+            } else if (node.inChildren) {
+                node.inChildren = false;
+                node.moreFields = json.moreFields();
+            } else if (node.moreFields) {
+                readField(node);
+                if (!node.inChildren) node.moreFields = json.moreFields();
+            } else {
+                add(stack.pop());
+                if (!stack.isEmpty()) stack.peek().moreChildren = json.moreFields();
+            }
+        }
+    }
+
+    private void readField(OpenNode node) {
+        switch (json.name()) {
+            case "CreatedIndex" -> node.created = Long.parseLong(json.literal());
+            case "ModifiedIndex" -> node.modified = Long.parseLong(json.literal());
+            case "ExpireTime" -> node.expires = parseEpochNanos(json.string());
+            case "Value" -> node.value = json.string();
+            case "Children" -> {
+                // A file has null here.
+                node.directory = json.kind() == JsonReader.Kind.OBJECT;
+                node.inChildren = node.directory;
+                if (node.directory) node.moreChildren = json.beginObject();
+                else json.skip();
+            }
+            default -> json.skip();
+        }
+    }
+
+    private String childPath(String parent) {
+        String name = json.name();
+        if (name.isEmpty() || name.contains("/") || name.equals(".") || name.equals("..")) {
+            throw new IllegalArgumentException("invalid node name \"" + name + "\" in " + parent);
+        }
+        return V2Path.child(parent, name);
+    }
+
+    private void add(OpenNode node) {
+        String path = node.path;
+        if (!path.startsWith(V2Store.KEYS_ROOT + "/")
+                && !(path + "/").startsWith(V2Store.AUTH_ROOT + "/")) {
+            if (!node.directory) clusterNodes.accept(path, node.value);
+        } else {
+            loader.add(
+                    path,
+                    node.directory
+                            ? new V2Node.Directory(
+                                    ChildMap.EMPTY, node.expires, node.modified, node.created)
+                            : new V2Node.File(
+                                    node.value, node.expires, node.modified, node.created));
+        }
+    }
+
+    private static long parseEpochNanos(String time) {
+        if (time.equals(GO_ZERO_TIME)) {
+            return 0;
+        }
+        try {
+            Instant instant = OffsetDateTime.parse(time).toInstant();
+            return TimeUnit.SECONDS.toNanos(instant.getEpochSecond()) + instant.getNano();
+        } catch (DateTimeParseException e) {
+            throw new IllegalArgumentException("invalid ExpireTime: " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,114 @@
+package io.quorate.engine.formats.datadir;
+
+import io.quorate.api.common.JsonWriter;
+import io.quorate.engine.v2store.ChildMap;
+import io.quorate.engine.v2store.V2Node;
+import io.quorate.engine.v2store.V2NodeVisitor;
+import io.quorate.engine.v2store.V2Path;
+import io.quorate.engine.v2store.V2Result;
+import io.quorate.engine.v2store.V2Store;
+import io.quorate.engine.v2store.V2StoreLoader;
+
+import java.time.Instant;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Etcd's v2 store in the JSON of a Raft snapshot. Its history of changes is neither read nor
+ * written.
+ *
+ * @param store the keys, users and roles of clients
+ * @param clusterNodes the files below {@code /0}, their values by their paths: members and version
+ */
+public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNodes) {
+    private static final String CLUSTER_ROOT = "/0";
+    private static final int HISTORY_EVENTS = 1000;
+    private static final V2Node DIRECTORY = new V2Node.Directory(ChildMap.EMPTY, 0, 0, 0);
+
+    /**
+     * Reads one.
+     *
+     * @throws IllegalArgumentException for another text
+     */
+    public static V2StoreSnapshot parse(String json) {
+        V2StoreLoader loader = new V2StoreLoader();
+        SortedMap<String, String> clusterNodes = new TreeMap<>();
+        V2StoreJsonReader.read(json, loader, clusterNodes::put);
+        return new V2StoreSnapshot(new V2Store(loader), clusterNodes);
+    }
+
+    /** The text that etcd recovers this store from. */
+    public String toJson() {
+        JsonWriter json = JsonWriter.goCompatible().beginObject().name("Root");
+        beginNode(V2Path.ROOT, DIRECTORY, json).beginObject();
+        writeCluster(CLUSTER_ROOT, json.name("0"));
+        var root = (V2Result.Found) store.peek(V2Path.ROOT);
+        writeChildren(V2Path.ROOT, (V2Node.Directory) root.node(), json);
+        json.endObject().endObject();
+        writeEmptyHistory(json);
+        json.name("CurrentIndex").unsigned(store.index()).name("CurrentVersion").value(2);
+        return json.endObject().toString();
+    }
+
+    /** Etcd reads the text into the store it has, whose history would stay with a gap behind it. */
+    private void writeEmptyHistory(JsonWriter json) {
+        json.name("WatcherHub").beginObject().name("EventHistory").beginObject();
+        json.name("Queue").beginObject().name("Events").beginArray();
+        for (int i = 0; i < HISTORY_EVENTS; i++) json.nullValue();
+        json.endArray().name("Size").value(0).name("Front").value(0).name("Back").value(0);
+        json.name("Capacity").value(HISTORY_EVENTS).endObject();
+        json.name("StartIndex")
+                .unsigned(store.index() + 1)
+                .name("LastIndex")
+                .unsigned(store.index());
+        json.endObject().endObject();
+    }
+
+    private void writeCluster(String path, JsonWriter json) {
+        if (clusterNodes.containsKey(path)) {
+            beginNode(path, new V2Node.File(clusterNodes.get(path), 0, 0, 0), json)
+                    .nullValue()
+                    .endObject();
+            return;
+        }
+        String prefix = path + "/";
+        beginNode(path, DIRECTORY, json).beginObject();
+        clusterNodes.keySet().stream()
+                .filter(descendant -> descendant.startsWith(prefix))
+                .map(descendant -> descendant.substring(prefix.length()).split("/")[0])
+                .distinct()
+                .forEach(name -> writeCluster(prefix + name, json.name(name)));
+        json.endObject().endObject();
+    }
+
+    private static void writeChildren(String path, V2Node.Directory directory, JsonWriter json) {
+        new V2NodeVisitor() {
+            @Override
+            public boolean enter(String nodePath, String name, V2Node node) {
+                beginNode(nodePath, node, json.name(name));
+                if (node instanceof V2Node.Directory) json.beginObject();
+                else json.nullValue();
+                return true;
+            }
+
+            @Override
+            public void leave(V2Node node) {
+                if (node instanceof V2Node.Directory) json.endObject();
+                json.endObject();
+            }
+        }.traverse(path, directory);
+    }
+
+    /** Writes a node up to the place of its children. */
+    private static JsonWriter beginNode(String path, V2Node node, JsonWriter json) {
+        String expireTime =
+                node.expires() == 0
+                        ? V2StoreJsonReader.GO_ZERO_TIME
+                        : Instant.EPOCH.plusNanos(node.expires()).toString();
+        json.beginObject().name("Path").value(path).name("ExpireTime").value(expireTime);
+        json.name("CreatedIndex").unsigned(node.createdIndex());
+        json.name("ModifiedIndex").unsigned(node.modifiedIndex());
+        json.name("Value").value(node instanceof V2Node.File file ? file.value() : "");
+        return json.name("Children");
+    }
+}

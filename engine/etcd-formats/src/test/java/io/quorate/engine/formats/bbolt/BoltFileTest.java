@@ -1,0 +1,316 @@
+package io.quorate.engine.formats.bbolt;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.MessageDigest;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+
+/** Files of all shapes, written and read again, whole and damaged. */
+class BoltFileTest {
+    @TempDir Path directory;
+
+    @Test
+    @Tag("MA-17")
+    void randomContentRoundTrips() throws IOException {
+        long seed = Long.getLong("seed", new Random().nextLong());
+        Random random = new Random(seed);
+        for (int round = 0; round < 40; round++) {
+            var content = randomContent(random);
+            Path file = write(content);
+            try (BoltFile boltFile = BoltFile.open(file)) {
+                boltFile.check();
+                assertEquals(
+                        summarize(content),
+                        summarize(contentOf(boltFile)),
+                        "replay with -Dseed=" + seed);
+                assertEquals(Files.size(file), boltFile.bytes());
+                assertFalse(boltFile.digest().isPresent());
+            }
+        }
+    }
+
+    /** User and role names are keys, and an existing store may hold names of any request size. */
+    @Test
+    void keysAboveBboltLimitRoundTrip() throws IOException {
+        TreeMap<byte[], byte[]> keys = map();
+        for (int i = 0; i < 12; i++) {
+            keys.put(Arrays.copyOf(number(i), i == 5 ? 1_500_000 : 32_769 + i), bytes("v" + i));
+        }
+        TreeMap<byte[], TreeMap<byte[], byte[]>> content = map();
+        content.put(bytes("authRoles"), keys);
+        try (BoltFile boltFile = BoltFile.open(write(content))) {
+            boltFile.check();
+            assertEquals(summarize(content), summarize(contentOf(boltFile)));
+        }
+    }
+
+    @Test
+    void fileWithoutBucketsIsValid() throws IOException {
+        try (BoltFile boltFile = BoltFile.open(write(new TreeMap<>()))) {
+            boltFile.check();
+            assertTrue(boltFile.buckets().isEmpty());
+            assertFalse(boltFile.cursor(bytes("none"), null, null).next());
+        }
+    }
+
+    @Test
+    void cursorRespectsBounds() throws IOException {
+        TreeMap<byte[], byte[]> keys = map();
+        for (int i = 0; i < 20_000; i += 2) keys.put(number(i), bytes("v" + i));
+        TreeMap<byte[], TreeMap<byte[], byte[]>> content = new TreeMap<>(Arrays::compareUnsigned);
+        content.put(bytes("a"), keys);
+        content.put(bytes("b"), map());
+        try (BoltFile boltFile = BoltFile.open(write(content))) {
+            for (int from : new int[] {0, 1, 2, 3, 217, 218, 9_999, 19_998, 19_999}) {
+                try (BoltCursor cursor =
+                        boltFile.cursor(bytes("a"), number(from), number(from + 9))) {
+                    for (int i = from + from % 2; i < Math.min(from + 9, 20_000); i += 2) {
+                        assertTrue(cursor.next());
+                        assertArrayEquals(number(i), cursor.key());
+                        assertArrayEquals(bytes("v" + i), cursor.value());
+                    }
+                    assertFalse(cursor.next());
+                    assertFalse(cursor.next());
+                }
+            }
+        }
+    }
+
+    @Test
+    @Tag("MA-16")
+    void appendedDigestMatchesComputedDigest() throws IOException {
+        Path file = write(sampleContent());
+        byte[] bytes = Files.readAllBytes(file);
+        byte[] digest = BoltFile.sha256().digest(bytes);
+        Files.write(file, digest, StandardOpenOption.APPEND);
+        try (BoltFile boltFile = BoltFile.open(file)) {
+            boltFile.check();
+            assertArrayEquals(digest, boltFile.digest().orElseThrow());
+            assertArrayEquals(digest, boltFile.computeDigest());
+        }
+    }
+
+    @Test
+    void writerRejectsEmptyOrUnorderedKeys() {
+        assertThrows(
+                IllegalArgumentException.class,
+                () ->
+                        BoltWriter.plan(sink -> {
+                            sink.beginBucket(bytes("a"));
+                            sink.put(bytes("k2"), bytes(""));
+                            sink.put(bytes("k1"), bytes(""));
+                        }));
+        assertThrows(
+                IllegalArgumentException.class,
+                () ->
+                        BoltWriter.plan(sink -> {
+                            sink.beginBucket(bytes("a"));
+                            sink.put(bytes(""), bytes(""));
+                        }));
+        assertThrows(
+                IllegalArgumentException.class,
+                () ->
+                        BoltWriter.plan(sink -> {
+                            sink.beginBucket(bytes("b"));
+                            sink.beginBucket(bytes("a"));
+                            sink.beginBucket(bytes("c"));
+                        }));
+    }
+
+    @Test
+    void writerRejectsContentThatChangesBetweenPasses() throws IOException {
+        int[] passes = {0};
+        BoltWriter writer =
+                BoltWriter.plan(sink -> {
+                    sink.beginBucket(bytes("a"));
+                    for (int i = 0; i < 5_000 * ++passes[0]; i++) sink.put(number(i), number(i));
+                });
+        assertThrows(
+                IllegalStateException.class, () -> writer.writeTo(new ByteArrayOutputStream()));
+    }
+
+    @Test
+    void openRejectsNonBoltFile() throws IOException {
+        Path file = directory.resolve("notes.txt");
+        Files.write(file, new byte[100_000]);
+        assertOpenFails(
+                StorageException.IncompatibleFormatException.class, file, "is not a bbolt file");
+        Files.writeString(file, "too short");
+        assertOpenFails(
+                StorageException.IncompatibleFormatException.class, file, "is not a bbolt file");
+        Files.write(file, new byte[0]);
+        assertOpenFails(
+                StorageException.IncompatibleFormatException.class, file, "is not a bbolt file");
+    }
+
+    @Test
+    void openRejectsTruncatedFile() throws IOException {
+        byte[] original = Files.readAllBytes(write(sampleContent()));
+        Path file = directory.resolve("cut.db");
+        for (int pages = 2; pages < original.length / 4096; pages++) {
+            Files.write(file, Arrays.copyOf(original, pages * 4096));
+            assertOpenFails(StorageException.CorruptionException.class, file, "is truncated");
+        }
+    }
+
+    @Test
+    void openToleratesOnlyOneCorruptMetaPage() throws IOException {
+        Path file = write(sampleContent());
+        byte[] bytes = Files.readAllBytes(file);
+        bytes[16 + 20] ^= 1;
+        Files.write(file, bytes);
+        try (BoltFile boltFile = BoltFile.open(file)) {
+            boltFile.check();
+        }
+        bytes[4096 + 16 + 20] ^= 1;
+        Files.write(file, bytes);
+        assertOpenFails(StorageException.CorruptionException.class, file, "no valid meta page");
+    }
+
+    /** Values have no checksum in the format: only what holds the tree together can be checked. */
+    @Test
+    void bitFlipsCauseOnlyCorruptionExceptions() throws IOException {
+        long seed = Long.getLong("seed", new Random().nextLong());
+        Random random = new Random(seed);
+        byte[] original = Files.readAllBytes(write(sampleContent()));
+        Path file = directory.resolve("flipped.db");
+        int detected = 0;
+        for (int trial = 0; trial < 600; trial++) {
+            byte[] bytes = original.clone();
+            int page = 2 + random.nextInt(bytes.length / 4096 - 2);
+            bytes[page * 4096 + random.nextInt(200)] ^= (byte) (1 << random.nextInt(8));
+            Files.write(file, bytes);
+            try (BoltFile boltFile = BoltFile.open(file)) {
+                boltFile.check();
+                contentOf(boltFile);
+            } catch (StorageException.CorruptionException e) {
+                assertTrue(e.getMessage().contains("flipped.db"), e.getMessage());
+                detected++;
+            } catch (RuntimeException e) {
+                throw new AssertionError("replay with -Dseed=" + seed, e);
+            }
+        }
+        assertTrue(detected > 200, "found " + detected);
+    }
+
+    private void assertOpenFails(
+            Class<? extends Exception> type, Path file, String expectedMessage) {
+        Exception e = assertThrows(type, () -> BoltFile.open(file).close());
+        assertTrue(e.getMessage().contains(file.toString()), e.getMessage());
+        assertTrue(e.getMessage().contains(expectedMessage), e.getMessage());
+    }
+
+    private static TreeMap<byte[], TreeMap<byte[], byte[]>> sampleContent() {
+        TreeMap<byte[], TreeMap<byte[], byte[]>> content = map();
+        content.put(bytes("big"), map());
+        for (int i = 0; i < 3_000; i++) content.get(bytes("big")).put(number(i), new byte[50]);
+        content.put(bytes("small"), map());
+        content.get(bytes("small")).put(bytes("k"), bytes("v"));
+        content.put(bytes("wide"), map());
+        content.get(bytes("wide")).put(bytes("k"), new byte[50_000]);
+        return content;
+    }
+
+    private static TreeMap<byte[], TreeMap<byte[], byte[]>> randomContent(Random random) {
+        TreeMap<byte[], TreeMap<byte[], byte[]>> content = map();
+        int buckets = random.nextInt(random.nextInt(10) == 0 ? 300 : 12);
+        for (int b = 0; b < buckets; b++) {
+            TreeMap<byte[], byte[]> keys = map();
+            int count = random.nextInt(1 << random.nextInt(buckets > 20 ? 6 : 13));
+            int keyBytes = random.nextInt(20) == 0 ? 32768 : 1 + random.nextInt(40);
+            int valueBytes = random.nextInt(1 << random.nextInt(12));
+            for (int i = 0; i < Math.min(count, 40_000_000 / (keyBytes + valueBytes)); i++) {
+                byte[] key = new byte[1 + random.nextInt(keyBytes)];
+                random.nextBytes(key);
+                byte[] value = new byte[random.nextInt(valueBytes + 1)];
+                random.nextBytes(value);
+                keys.put(key, value);
+            }
+            content.put(bytes("bucket" + random.nextInt(1000)), keys);
+        }
+        return content;
+    }
+
+    private Path write(Map<byte[], TreeMap<byte[], byte[]>> content) throws IOException {
+        BoltWriter writer =
+                BoltWriter.plan(sink -> {
+                    for (var bucket : content.entrySet()) {
+                        sink.beginBucket(bucket.getKey());
+                        for (var entry : bucket.getValue().entrySet()) {
+                            sink.put(entry.getKey(), entry.getValue());
+                        }
+                    }
+                });
+        Path file = directory.resolve("some.db");
+        try (var out = Files.newOutputStream(file)) {
+            writer.writeTo(out);
+        }
+        assertEquals(writer.bytes(), Files.size(file));
+        return file;
+    }
+
+    private static TreeMap<byte[], TreeMap<byte[], byte[]>> contentOf(BoltFile file) {
+        TreeMap<byte[], TreeMap<byte[], byte[]>> content = map();
+        for (byte[] bucket : file.buckets()) {
+            TreeMap<byte[], byte[]> keys = map();
+            try (BoltCursor cursor = file.cursor(bucket, null, null)) {
+                while (cursor.next()) keys.put(cursor.key(), cursor.value());
+            }
+            content.put(bucket, keys);
+        }
+        return content;
+    }
+
+    /** A digest of each bucket: equal for equal content. */
+    private static String summarize(Map<byte[], TreeMap<byte[], byte[]>> content) {
+        StringBuilder text = new StringBuilder();
+        for (var bucket : content.entrySet()) {
+            MessageDigest sha = BoltFile.sha256();
+            for (var entry : bucket.getValue().entrySet()) {
+                sha.update(number(entry.getKey().length));
+                sha.update(entry.getKey());
+                sha.update(number(entry.getValue().length));
+                sha.update(entry.getValue());
+            }
+            text.append(new String(bucket.getKey(), StandardCharsets.UTF_8))
+                    .append(' ')
+                    .append(bucket.getValue().size())
+                    .append(' ')
+                    .append(Arrays.hashCode(sha.digest()))
+                    .append('\n');
+        }
+        return text.toString();
+    }
+
+    private static <V> TreeMap<byte[], V> map() {
+        return new TreeMap<>(Arrays::compareUnsigned);
+    }
+
+    private static byte[] number(int number) {
+        return ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+}

@@ -1,0 +1,34 @@
+package io.quorate.engine.formats.bbolt;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.api.Test;
+
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.Random;
+import java.util.Set;
+
+class LiveKeyCounterTest {
+    @Test
+    void countMatchesHashSet() {
+        long seed = Long.getLong("seed", new Random().nextLong());
+        Random random = new Random(seed);
+        LiveKeyCounter counter = new LiveKeyCounter();
+        Set<String> model = new HashSet<>();
+        for (int i = 0; i < 200_000; i++) {
+            // Grows over the first table, then shrinks, then grows again.
+            boolean add = random.nextInt(100) < (i / 50_000 == 1 ? 30 : 70);
+            String key = "key" + random.nextInt(20_000);
+            byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
+            if (add) {
+                counter.add(bytes);
+                model.add(key);
+            } else {
+                counter.remove(bytes);
+                model.remove(key);
+            }
+            assertEquals(model.size(), counter.count(), "replay with -Dseed=" + seed);
+        }
+    }
+}

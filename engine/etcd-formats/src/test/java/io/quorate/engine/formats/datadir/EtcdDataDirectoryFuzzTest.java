@@ -1,0 +1,135 @@
+package io.quorate.engine.formats.datadir;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+
+import io.quorate.api.proto.datadir.ConfChange;
+import io.quorate.api.proto.datadir.Entry;
+import io.quorate.api.proto.datadir.HardState;
+import io.quorate.api.proto.datadir.Record;
+import io.quorate.api.proto.datadir.Snapshot;
+import io.quorate.api.proto.datadir.SnapshotMark;
+import io.quorate.api.proto.datadir.V2Request;
+import io.quorate.fuzz.FuzzInputs;
+import io.quorate.fuzz.FuzzTarget;
+import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.List;
+import java.util.OptionalLong;
+
+/** Fuzz targets for etcd's WAL, its snapshot files and the JSON of its v2 store. */
+class EtcdDataDirectoryFuzzTest {
+    private static final String STORE =
+            """
+            {"Root":{"Children":{"0":{"Children":{"members":{"Children":{"a1":{"Children":{
+            "raftAttributes":{"Value":"{\\"peerURLs\\":[\\"http://a:1\\"]}"}}}}}}},
+            "1":{"Children":{"k":{"CreatedIndex":3,"ModifiedIndex":4,"Value":"v",
+            "ExpireTime":"2100-01-01T00:00:00.5+01:00","Children":null}}}}},"CurrentIndex":4}
+            """;
+
+    private final Path directory = FuzzInputs.scratchDirectory();
+
+    @FuzzTarget(rejects = IllegalArgumentException.class, saveGenerated = false)
+    void storeJson(byte[] input) {
+        V2StoreSnapshot store = V2StoreSnapshot.parse(new String(input, UTF_8));
+        V2StoreSnapshot reparsed = assertDoesNotThrow(() -> V2StoreSnapshot.parse(store.toJson()));
+        assertEquals(store.store().index(), reparsed.store().index());
+    }
+
+    static List<String> storeJsonSeeds() {
+        return List.of(STORE);
+    }
+
+    @Test
+    void unsupportedTimeOrNodeNameIsRejected() {
+        for (String json : List.of(STORE.replace(".5+", ",5+"), STORE.replace("\"k\"", "\"k/\""))) {
+            assertThrows(IllegalArgumentException.class, () -> V2StoreSnapshot.parse(json));
+        }
+    }
+
+    /** The context is valid JSON, but nested more deeply than the reader allows. */
+    @Test
+    void unreadableMemberContextIsCorruption() throws IOException {
+        String context =
+                "{\"peerURLs\":[\"http://b:1\"],\"x\":" + "[".repeat(60) + "]".repeat(60) + "}";
+        var add = ConfChange.newBuilder().setNodeId(2).setContext(ByteString.copyFromUtf8(context));
+        var entry = Entry.newBuilder().setIndex(1).setKind(Entry.Kind.CONF_CHANGE);
+        entry.setData(add.build().toByteString());
+        new EtcdDirectoryBuilder(directory)
+                .record(Record.Kind.ENTRY, entry.build().toByteArray())
+                .write(0);
+        assertThrows(
+                StorageException.CorruptionException.class,
+                () -> EtcdDataDirectory.read(directory, OptionalLong.of(0)));
+    }
+
+    /**
+     * The first part is the content of a snapshot file and the last one is appended to the WAL as
+     * it is. Each part between them is a record's kind and data. Checksums are added here.
+     */
+    @FuzzTarget(
+            rejects = {
+                StorageException.CorruptionException.class,
+                StorageException.IncompatibleFormatException.class
+            },
+            saveGenerated = false)
+    void directory(byte[] input) throws IOException {
+        List<byte[]> parts = FuzzInputs.split(input);
+        if (parts.size() < 2) return;
+        var files = new EtcdDirectoryBuilder(directory).snapshotFile("1.snap", parts.getFirst());
+        for (byte[] part : parts.subList(1, parts.size() - 1)) {
+            if (part.length == 0) continue;
+            Record.Kind kind = Record.Kind.forNumber(1 + Math.floorMod(part[0] - 1, 5));
+            files.record(kind, Arrays.copyOfRange(part, 1, part.length));
+        }
+        Files.write(files.write(0), parts.getLast(), StandardOpenOption.APPEND);
+        EtcdDataDirectory.read(directory, OptionalLong.of(0));
+    }
+
+    static List<byte[]> directorySeeds() {
+        var snapshot =
+                Snapshot.newBuilder()
+                        .setData(ByteString.copyFromUtf8(STORE))
+                        .setPosition(Snapshot.Position.newBuilder().setIndex(4).setTerm(1));
+        var put =
+                V2Request.newBuilder()
+                        .setMethod(ByteString.copyFromUtf8("PUT"))
+                        .setPath(ByteString.copyFromUtf8("/1/a/b"))
+                        .setValue(ByteString.copyFromUtf8("c"));
+        var add =
+                ConfChange.newBuilder()
+                        .setNodeId(2)
+                        .setContext(ByteString.copyFromUtf8("{\"peerURLs\":[\"http://b:1\"]}"));
+        var write = Entry.newBuilder().setIndex(5).setData(put.build().toByteString());
+        var change = Entry.newBuilder().setIndex(6).setKind(Entry.Kind.CONF_CHANGE);
+        return List.of(
+                FuzzInputs.join(
+                        List.of(
+                                snapshot.build().toByteArray(),
+                                part(
+                                        Record.Kind.SNAPSHOT,
+                                        SnapshotMark.newBuilder().setIndex(4).setTerm(1)),
+                                part(Record.Kind.ENTRY, write),
+                                part(Record.Kind.ENTRY, change.setData(add.build().toByteString())),
+                                part(Record.Kind.STATE, HardState.newBuilder().setCommit(6)),
+                                new byte[16])));
+    }
+
+    private static byte[] part(Record.Kind kind, MessageLite.Builder data) {
+        ByteString first = ByteString.copyFrom(new byte[] {(byte) kind.getNumber()});
+        return first.concat(data.build().toByteString()).toByteArray();
+    }
+}

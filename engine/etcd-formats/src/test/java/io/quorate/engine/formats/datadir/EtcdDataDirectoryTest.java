@@ -1,0 +1,197 @@
+package io.quorate.engine.formats.datadir;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.v2store.V2Node;
+import io.quorate.engine.v2store.V2Path;
+import io.quorate.engine.v2store.V2Result;
+import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+
+/** Directories of real etcds, and such as a crash or a bad disk leaves. */
+class EtcdDataDirectoryTest {
+    @TempDir Path dataDir;
+
+    private EtcdDataDirectory read() throws IOException {
+        return EtcdDataDirectory.read(
+                dataDir,
+                Files.exists(dataDir.resolve("member/snap/db"))
+                        ? OptionalLong.of(0)
+                        : OptionalLong.empty());
+    }
+
+    /** All files below the keys of clients, as {@code path=value}. */
+    private static String keys(EtcdDataDirectory directory) {
+        TreeMap<String, String> keys = new TreeMap<>();
+        collect("/1", directory, keys);
+        return keys.toString();
+    }
+
+    private static void collect(
+            String path, EtcdDataDirectory dataDirectory, TreeMap<String, String> keys) {
+        switch (((V2Result.Found) dataDirectory.v2Store().get(path)).node()) {
+            case V2Node.File file -> keys.put(path.substring(2), file.value());
+            case V2Node.Directory directory ->
+                    directory
+                            .children()
+                            .forEach((name, node) ->
+                                    collect(V2Path.child(path, name), dataDirectory, keys));
+        }
+    }
+
+    /**
+     * What {@code src/test/sh/make-datadir.sh} has done with each: lives of keys, a queue, swaps by
+     * index, users, a change of a member.
+     */
+    @ParameterizedTest
+    @ValueSource(strings = {"2.3.8", "3.4.23"})
+    @Tag("PK-29")
+    void readsDirectoriesWrittenByEtcd(String version) throws IOException {
+        unpack("/etcd-" + version + ".zip");
+        String expected;
+        try (InputStream text = getClass().getResourceAsStream("/etcd-" + version + ".txt")) {
+            expected = new String(text.readAllBytes(), StandardCharsets.UTF_8);
+        }
+        assertEquals(expected, listing(read()));
+    }
+
+    private void unpack(String resource) throws IOException {
+        try (ZipInputStream zip = new ZipInputStream(getClass().getResourceAsStream(resource))) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                if (entry.isDirectory()) continue;
+                Path file = dataDir.resolve(entry.getName());
+                Files.createDirectories(file.getParent());
+                Files.write(file, zip.readAllBytes());
+            }
+        }
+    }
+
+    private static String listing(EtcdDataDirectory directory) {
+        StringBuilder lines = new StringBuilder("index " + directory.v2Store().index() + "\n");
+        list("/1", ((V2Result.Found) directory.v2Store().get("/1")).node(), lines);
+        list("/2", ((V2Result.Found) directory.v2Store().get("/2")).node(), lines);
+        return lines.toString();
+    }
+
+    private static void list(String path, V2Node node, StringBuilder lines) {
+        String value = node instanceof V2Node.File file ? " = " + file.value() : "/";
+        lines.append(path).append(value.replaceAll("\\$2a\\$[^\"]*", "HASH"));
+        lines.append(" (created ").append(node.createdIndex()).append(", modified ");
+        lines.append(node.modifiedIndex())
+                .append(node.expires() == 0 ? "" : ", ends")
+                .append(")\n");
+        if (node instanceof V2Node.Directory directory) {
+            directory
+                    .children()
+                    .forEach((name, child) -> list(V2Path.child(path, name), child, lines));
+        }
+    }
+
+    @Test
+    void readsWalAcrossFilesAfterPurge() throws IOException {
+        EtcdDirectoryBuilder files = new EtcdDirectoryBuilder(dataDir).set(1, 1, "/a", "1").cut();
+        files.set(2, 1, "/b", "2").snapshot(2, 1, "/b", "two").cut();
+        files.set(3, 1, "/c", "3").commit(3).write(4096);
+        assertEquals("{/b=two, /c=3}", keys(read()));
+        Files.delete(dataDir.resolve("member/wal/0000000000000000-0000000000000000.wal"));
+        assertEquals("{/b=two, /c=3}", keys(read()));
+        Files.delete(dataDir.resolve("member/snap/0000000000000001-0000000000000002.snap"));
+        var exception = assertThrows(StorageException.CorruptionException.class, this::read);
+        assertTrue(exception.getMessage().contains("no snapshot from which the log goes on"));
+    }
+
+    @Test
+    void laterTermOverwritesUncommittedEntries() throws IOException {
+        new EtcdDirectoryBuilder(dataDir)
+                .set(1, 1, "/a", "1")
+                .commit(1)
+                .set(2, 1, "/lost", "2")
+                .set(3, 1, "/lost", "3")
+                .set(2, 2, "/b", "2")
+                .write(0);
+        EtcdDataDirectory directory = read();
+        assertEquals("{/a=1, /b=2}", keys(directory));
+        assertEquals(1, directory.warnings().size(), directory.warnings()::toString);
+    }
+
+    @Test
+    void ignoresTornLastRecord() throws IOException {
+        EtcdDirectoryBuilder files = new EtcdDirectoryBuilder(dataDir).set(1, 1, "/a", "1");
+        long intactBytes = Files.size(files.write(0));
+        Path file = files.set(2, 1, "/b", "x".repeat(2000)).write(0);
+        byte[] bytes = Files.readAllBytes(file);
+        for (int length = (int) intactBytes; length < bytes.length; length += 7) {
+            Files.write(file, Arrays.copyOf(bytes, length));
+            assertEquals("{/a=1}", keys(read()), "cut to " + length + " bytes");
+        }
+        // One sector of the record reached the disk, the one behind it did not.
+        Arrays.fill(bytes, 1024, 1536, (byte) 0);
+        Files.write(file, bytes);
+        assertEquals("{/a=1}", keys(read()));
+    }
+
+    @Test
+    void rejectsWalWithFlippedBit() throws IOException {
+        Path file =
+                new EtcdDirectoryBuilder(dataDir)
+                        .set(1, 1, "/a", "1")
+                        .set(2, 1, "/b", "2")
+                        .write(100);
+        byte[] bytes = Files.readAllBytes(file);
+        int offset = new String(bytes, StandardCharsets.ISO_8859_1).indexOf("/1/a");
+        bytes[offset] ^= 4;
+        Files.write(file, bytes);
+        var exception = assertThrows(StorageException.CorruptionException.class, this::read);
+        assertTrue(exception.getMessage().contains(file + " has a record"), exception.getMessage());
+    }
+
+    @Test
+    void fallsBackToOlderSnapshotIfNewestIsCorrupt() throws IOException {
+        EtcdDirectoryBuilder files =
+                new EtcdDirectoryBuilder(dataDir).set(1, 1, "/a", "1").snapshot(1, 1, "/a", "one");
+        files.set(2, 1, "/b", "2").snapshot(2, 1, "/b", "two").commit(2).write(0);
+        assertEquals("{/b=two}", keys(read()));
+        Path newest = dataDir.resolve("member/snap/0000000000000001-0000000000000002.snap");
+        byte[] bytes = Files.readAllBytes(newest);
+        bytes[bytes.length / 2] ^= 1;
+        Files.write(newest, bytes);
+        EtcdDataDirectory directory = read();
+        assertEquals("{/a=one, /b=2}", keys(directory));
+        assertEquals(newest + " does not match its checksum", directory.warnings().getFirst());
+    }
+
+    @Test
+    void rejectsV3DirectoryWithoutBackend() throws IOException {
+        unpack("/etcd-3.4.23.zip");
+        Files.delete(dataDir.resolve("member/snap/db"));
+        var exception = assertThrows(StorageException.CorruptionException.class, this::read);
+        assertTrue(
+                exception.getMessage().contains("member/snap/db is missing"),
+                exception::getMessage);
+    }
+
+    @Test
+    void rejectsDirectoryWithoutWal() {
+        var exception =
+                assertThrows(StorageException.IncompatibleFormatException.class, this::read);
+        assertTrue(exception.getMessage().contains("no write-ahead log of an etcd"));
+    }
+}

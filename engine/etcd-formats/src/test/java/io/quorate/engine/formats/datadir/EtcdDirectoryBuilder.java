@@ -1,0 +1,148 @@
+package io.quorate.engine.formats.datadir;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+
+import io.quorate.api.proto.datadir.Entry;
+import io.quorate.api.proto.datadir.HardState;
+import io.quorate.api.proto.datadir.LoggedRequest;
+import io.quorate.api.proto.datadir.Metadata;
+import io.quorate.api.proto.datadir.Record;
+import io.quorate.api.proto.datadir.Snapshot;
+import io.quorate.api.proto.datadir.SnapshotFile;
+import io.quorate.api.proto.datadir.SnapshotMark;
+import io.quorate.api.proto.datadir.V2Request;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Writes a data directory as etcd does, for cases that a real one is rarely seen in. */
+final class EtcdDirectoryBuilder {
+    private final Path wal;
+    private final Path snap;
+    private final RollingCrc crc = new RollingCrc();
+    private ByteArrayOutputStream file = new ByteArrayOutputStream();
+    private int fileSequence;
+    private long firstIndex;
+    private long lastIndex;
+
+    EtcdDirectoryBuilder(Path dataDir) throws IOException {
+        wal = Files.createDirectories(dataDir.resolve("member/wal"));
+        snap = Files.createDirectories(dataDir.resolve("member/snap"));
+        beginFile();
+        snapshotRecord(0, 0);
+    }
+
+    private void beginFile() {
+        record(Record.Kind.CRC, new byte[0]);
+        record(Record.Kind.METADATA, Metadata.newBuilder().setNodeId(1).setClusterId(2).build());
+    }
+
+    /** Ends the file; what comes goes to the next one. */
+    EtcdDirectoryBuilder cut() throws IOException {
+        write(0);
+        fileSequence++;
+        firstIndex = lastIndex + 1;
+        file = new ByteArrayOutputStream();
+        beginFile();
+        return this;
+    }
+
+    /** Writes the last file with reserved space behind it. */
+    Path write(int preallocatedBytes) throws IOException {
+        file.writeBytes(new byte[preallocatedBytes]);
+        return Files.write(
+                wal.resolve("%016x-%016x.wal".formatted(fileSequence, firstIndex)),
+                file.toByteArray());
+    }
+
+    EtcdDirectoryBuilder set(long index, long term, String key, String value) {
+        V2Request request =
+                V2Request.newBuilder()
+                        .setMethod(ByteString.copyFromUtf8("PUT"))
+                        .setPath(ByteString.copyFromUtf8("/1" + key))
+                        .setValue(ByteString.copyFromUtf8(value))
+                        .build();
+        return entry(index, term, LoggedRequest.newBuilder().setV2(request).build());
+    }
+
+    EtcdDirectoryBuilder entry(long index, long term, MessageLite request) {
+        lastIndex = index;
+        return record(
+                Record.Kind.ENTRY,
+                Entry.newBuilder()
+                        .setIndex(index)
+                        .setTerm(term)
+                        .setData(request.toByteString())
+                        .build());
+    }
+
+    EtcdDirectoryBuilder commit(long index) {
+        return record(Record.Kind.STATE, HardState.newBuilder().setCommit(index).build());
+    }
+
+    EtcdDirectoryBuilder snapshotRecord(long index, long term) {
+        return record(
+                Record.Kind.SNAPSHOT,
+                SnapshotMark.newBuilder().setIndex(index).setTerm(term).build());
+    }
+
+    /** Saves a snapshot with one key, and says so in the log. */
+    EtcdDirectoryBuilder snapshot(long index, long term, String key, String value)
+            throws IOException {
+        String noExpiry = "\"ExpireTime\":\"0001-01-01T00:00:00Z\"";
+        String json =
+                """
+                {"Root":{"Path":"/","CreatedIndex":0,"ModifiedIndex":0,%1$s,"Value":"","Children":{
+                 "1":{"Path":"/1","CreatedIndex":0,"ModifiedIndex":0,%1$s,"Value":"","Children":{
+                  "%2$s":{"Path":"/1/%2$s","CreatedIndex":%4$d,"ModifiedIndex":%4$d,%1$s,"Value":"%3$s","Children":null}}}}},
+                 "CurrentIndex":%4$d,"CurrentVersion":2}
+                """
+                        .formatted(noExpiry, key.substring(1), value, index);
+        Snapshot snapshot =
+                Snapshot.newBuilder()
+                        .setData(ByteString.copyFromUtf8(json))
+                        .setPosition(Snapshot.Position.newBuilder().setIndex(index).setTerm(term))
+                        .build();
+        String name = "%016x-%016x.snap".formatted(term, index);
+        return snapshotFile(name, snapshot.toByteArray()).snapshotRecord(index, term);
+    }
+
+    /** Writes a snapshot file with the given content and a valid checksum. */
+    EtcdDirectoryBuilder snapshotFile(String name, byte[] content) throws IOException {
+        RollingCrc sum = new RollingCrc();
+        sum.update(content);
+        var wrapped = SnapshotFile.newBuilder().setCrc(sum.sum());
+        Files.write(
+                snap.resolve(name),
+                wrapped.setData(ByteString.copyFrom(content)).build().toByteArray());
+        return this;
+    }
+
+    private EtcdDirectoryBuilder record(Record.Kind kind, MessageLite content) {
+        return record(kind, content.toByteArray());
+    }
+
+    /** Appends a record with the given data and a valid checksum. */
+    EtcdDirectoryBuilder record(Record.Kind kind, byte[] data) {
+        Record.Builder record = Record.newBuilder().setKind(kind);
+        if (kind != Record.Kind.CRC) {
+            crc.update(data);
+            record.setData(ByteString.copyFrom(data));
+        }
+        byte[] bytes = record.setCrc(crc.sum()).build().toByteArray();
+        int padding = -bytes.length & 7;
+        long length = bytes.length | (padding == 0 ? 0 : (0x80L | padding) << 56);
+        file.writeBytes(
+                ByteBuffer.allocate(8 + bytes.length + padding)
+                        .order(ByteOrder.LITTLE_ENDIAN)
+                        .putLong(length)
+                        .put(bytes)
+                        .array());
+        return this;
+    }
+}

@@ -1,0 +1,33 @@
+package io.quorate.engine.formats.datadir;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.engine.v2store.V2Command;
+import io.quorate.engine.v2store.V2Path;
+import io.quorate.engine.v2store.V2RecordSink;
+import io.quorate.engine.v2store.V2Store;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.TreeMap;
+import java.util.concurrent.FutureTask;
+
+/** The Raft thread encodes the v2 store, so a stack overflow there would stop the leader. */
+final class V2StoreDepthTest {
+    @Test
+    void deepestTreeRoundTripsOnSmallStack() throws Exception {
+        V2Store store = new V2Store();
+        String deepest = V2Store.KEYS_ROOT + "/n".repeat(V2Path.MAX_KEY_SEGMENTS);
+        for (String path : new String[] {deepest, "/1/a", "/1/n/a", "/1/n/z", "/1/z/z"}) {
+            store.apply(new V2Command.Set(path, "v", false, 0, false, 1), V2RecordSink.DISCARD);
+        }
+        var copy =
+                new FutureTask<>(() ->
+                        V2StoreSnapshot.parse(
+                                new V2StoreSnapshot(store, new TreeMap<>()).toJson()));
+
+        Thread.ofPlatform().stackSize(160 << 10).start(copy);
+
+        assertEquals(store.hash(), copy.get().store().hash());
+    }
+}

@@ -1,0 +1,588 @@
+package io.quorate.engine.node;
+
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.auth.Authentication;
+import io.quorate.engine.node.apply.ApplyLoop;
+import io.quorate.engine.node.apply.ApplyObserver;
+import io.quorate.engine.node.apply.Checkpointer;
+import io.quorate.engine.node.apply.CompatibilityModeSwitch;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.lease.LeaseForwarder;
+import io.quorate.engine.node.lease.LeaseManager;
+import io.quorate.engine.node.lease.Lessor;
+import io.quorate.engine.node.maintenance.AutoCompactor;
+import io.quorate.engine.node.maintenance.BackendQuota;
+import io.quorate.engine.node.maintenance.CorruptionChecker;
+import io.quorate.engine.node.maintenance.MaintenanceOperations;
+import io.quorate.engine.node.maintenance.PeerHashClient;
+import io.quorate.engine.node.maintenance.PeerHashes;
+import io.quorate.engine.node.maintenance.PeriodicTasks;
+import io.quorate.engine.node.maintenance.V2KeyExpirer;
+import io.quorate.engine.node.maintenance.V2StoreChecker;
+import io.quorate.engine.node.membership.Bootstrap;
+import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.ClusterVersionMonitor;
+import io.quorate.engine.node.membership.LearnerPromoter;
+import io.quorate.engine.node.membership.MemberPublisher;
+import io.quorate.engine.node.membership.PeerVersionClient;
+import io.quorate.engine.node.membership.ReconfigValidator;
+import io.quorate.engine.node.metrics.AppendStatistics;
+import io.quorate.engine.node.metrics.NodeMetrics;
+import io.quorate.engine.node.peer.PeerHttpClient;
+import io.quorate.engine.node.peer.TransportFactory;
+import io.quorate.engine.node.proposal.Proposer;
+import io.quorate.engine.node.proposal.RequestIdGenerator;
+import io.quorate.engine.node.proposal.TimeoutClassifier;
+import io.quorate.engine.node.raft.ForwardedProposalBuffer;
+import io.quorate.engine.node.raft.HeartbeatDelayDetector;
+import io.quorate.engine.node.raft.LeadershipTransfer;
+import io.quorate.engine.node.raft.PeerSender;
+import io.quorate.engine.node.raft.PendingProposals;
+import io.quorate.engine.node.raft.ProposalRetries;
+import io.quorate.engine.node.raft.RaftEvent;
+import io.quorate.engine.node.raft.RaftInbox;
+import io.quorate.engine.node.raft.RaftLoggerAdapter;
+import io.quorate.engine.node.raft.RaftLoop;
+import io.quorate.engine.node.raft.ReadIndexQueue;
+import io.quorate.engine.node.runtime.Mailbox;
+import io.quorate.engine.node.runtime.NodeRuntime;
+import io.quorate.engine.node.snapshot.OutgoingSnapshots;
+import io.quorate.engine.node.snapshot.ReceivedSnapshot;
+import io.quorate.engine.node.snapshot.SnapshotFormat;
+import io.quorate.engine.node.storage.DiskSpaceMonitor;
+import io.quorate.engine.node.storage.InstrumentedStateStore;
+import io.quorate.engine.node.storage.RaftLogStorage;
+import io.quorate.engine.raft.RaftConfig;
+import io.quorate.engine.raft.RaftStatus;
+import io.quorate.engine.raft.RawNode;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.compat.EtcdApplySettings;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.Member;
+import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.StateStore;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+
+/**
+ * Puts a {@link Node} together: opens the state, finds out the member's identity ({@link
+ * Bootstrap}), and makes each part out of those before it. Nothing runs yet afterwards, but for the
+ * transport, whose messages wait in the mailbox of the raft loop.
+ *
+ * <p>The raft loop comes late, for it calls nearly all others. What these want to know of it they
+ * ask by a method of this class, and not before the loops run.
+ *
+ * <p>In the thread that starts the member.
+ */
+final class NodeComponents {
+    /** How often the leader notes what is left of leases (SE-74). */
+    private static final Duration LEASE_CHECKPOINT_INTERVAL = Duration.ofMinutes(5);
+
+    /** How long an answer about a lease waits for this member to apply what is committed. */
+    private static final Duration LEASE_APPLY_TIMEOUT = Duration.ofSeconds(1);
+
+    /** What one message to another member carries, at most (RA-05). */
+    private static final long MAX_MESSAGE_BYTES = 1 << 20;
+
+    private static final long MAX_APPLY_BYTES = 16 << 20;
+    private static final int MAX_INFLIGHT_MESSAGES = 512;
+
+    // What raft is told by position.
+    private static final int HEARTBEAT_TICKS = 1;
+    private static final boolean ASYNC_STORAGE_WRITES = true;
+    private static final long NO_LIMIT = 0;
+    private static final boolean CHECK_QUORUM = true;
+    private static final boolean DISABLE_PROPOSAL_FORWARDING = false;
+    private static final boolean STEP_DOWN_ON_REMOVAL = true;
+
+    final RaftLog log;
+    final StateStore store;
+    final StateMachine state;
+    final LogIdentity identity;
+    final List<Member> initialPeers;
+    final NodeMetrics metrics;
+    final ShutdownCoordinator shutdown;
+    final DiskSpaceMonitor disk;
+    final RaftInbox inbox;
+    final Proposer proposer;
+    final MaintenanceOperations maintenance;
+    final MemberPublisher publisher;
+    final ClusterVersionMonitor versionMonitor;
+    final V2KeyExpirer v2Expirer;
+    final Lessor lessor;
+    final LeaseManager leases;
+    final Authentication authentication;
+    final Optional<PeerManager> peers;
+    final AppendStatistics appendStatistics;
+    final ReconfigValidator reconfigValidator;
+    final LearnerPromoter promoter;
+    final LeadershipTransfer leadershipTransfer;
+    final ApplyLoop apply;
+    final RaftLoop raft;
+    final PeerHttpClient peerClient;
+
+    /** A separate connection pool, so that slow requests cannot delay lease renewals. */
+    final PeerHttpClient renewalClient;
+
+    private final NodeConfig config;
+    private final NodeRuntime runtime;
+    private final LongSupplier nanoTime;
+    private final Mailbox<RaftEvent> events = new Mailbox<>();
+    private final PendingProposals pending;
+    private final BackendQuota quota;
+    private final CorruptionChecker checker;
+    private final TimeoutClassifier timeoutClassifier;
+
+    /**
+     * @param halt stops the parts of a member that has failed
+     * @throws RuntimeException as {@link Node#start} does; log and store are the caller's then
+     */
+    NodeComponents(
+            NodeConfig config,
+            ClusterSettings cluster,
+            RaftLog log,
+            StateStore store,
+            MetricRegistry registry,
+            NodeListener listener,
+            NodeRuntime runtime,
+            Runnable halt) {
+        this.config = config;
+        this.runtime = runtime;
+        this.nanoTime = runtime.nanoTime();
+        this.metrics = new NodeMetrics(registry);
+        this.log = log;
+        this.store = new InstrumentedStateStore(store, metrics.openViews);
+        this.state =
+                StateMachine.open(
+                        this.store,
+                        StateOptions.DEFAULT,
+                        task -> runtime.workers().execute("watch-dispatch", task));
+
+        // The identity of this member, and what it begins with.
+        var etcdPeers = new EtcdApplySettings(config.minLeaseTtl(), cluster.maxLearners());
+        var modeSwitch =
+                new CompatibilityModeSwitch(
+                        log,
+                        state,
+                        cluster.transportFactory()
+                                .filter(TransportFactory::supportsEtcdPeers)
+                                .map(present -> etcdPeers));
+        modeSwitch.drainOldMode();
+        var bootstrap = Bootstrap.of(config, cluster, log, state);
+        modeSwitch.enterNewMode();
+        this.identity = bootstrap.identity();
+        this.initialPeers = bootstrap.initialPeers();
+        long memberId = identity.memberId();
+        Duration timeout = config.requestTimeout();
+
+        // How it ends; and the ways to the raft loop.
+        this.shutdown = new ShutdownCoordinator(memberId, config.tick(), listener, halt);
+        this.inbox = new RaftInbox(events, nanoTime, timeout.toNanos(), shutdown::isStopping);
+        var ids = new RequestIdGenerator(memberId, runtime.wallClock().millis());
+        this.quota = new BackendQuota(config.maintenance(), state::sizeOnDisk);
+        this.disk =
+                new DiskSpaceMonitor(memberId, state::alarms, this::raiseAlarm, this::retryCommit);
+        this.pending = new PendingProposals(metrics);
+        this.proposer =
+                new Proposer(
+                        memberId,
+                        config,
+                        state,
+                        quota,
+                        disk,
+                        ids,
+                        this::backlog,
+                        pending,
+                        events::post,
+                        metrics,
+                        nanoTime,
+                        shutdown::isStopping);
+
+        // What looks after the state. Nobody is served by one that is found corrupt.
+        this.maintenance = new MaintenanceOperations(state, registry, nanoTime, shutdown::fail);
+        this.peerClient =
+                new PeerHttpClient(
+                        timeout,
+                        cluster.transportFactory().flatMap(TransportFactory::sslSocketFactory));
+        this.renewalClient =
+                new PeerHttpClient(
+                        timeout,
+                        cluster.transportFactory().flatMap(TransportFactory::sslSocketFactory));
+        var hashClient = new PeerHashClient(identity, state::members, peerClient);
+        boolean standalone = cluster.transportFactory().isEmpty();
+        this.checker =
+                checker(
+                        standalone ? PeerHashes.NONE : hashClient,
+                        standalone ? V2StoreChecker.PeerV2Hashes.NONE : hashClient::fetchV2Hashes);
+        if (config.maintenance().corruptCheck().initial()) {
+            checker.initialCheck();
+        }
+
+        // What goes on over time: the member's place in the cluster, leases, tokens.
+        this.publisher =
+                new MemberPublisher(identity, config, timeout, this::publish, shutdown::isStopping);
+        var versions = new PeerVersionClient(memberId, state::members, peerClient);
+        this.versionMonitor =
+                new ClusterVersionMonitor(
+                        state,
+                        this::isLeader,
+                        shutdown::isStopping,
+                        proposer::propose,
+                        () ->
+                                CompletableFuture.supplyAsync(
+                                        versions::lowest,
+                                        task ->
+                                                runtime.workers()
+                                                        .execute("member-versions", task)));
+        this.v2Expirer =
+                new V2KeyExpirer(
+                        state.v2Store(),
+                        this::isLeader,
+                        runtime.wallClock(),
+                        command -> proposer.propose(command, term()));
+        this.lessor = lessor();
+        this.authentication =
+                new Authentication(
+                        state,
+                        config.tokens(),
+                        nanoTime,
+                        runtime.wallClock(),
+                        timeout,
+                        inbox::readBarrier);
+
+        // Raft over the log, the other members, and the two loops.
+        var snapshots =
+                new OutgoingSnapshots(
+                        state::view,
+                        cluster.transportFactory()
+                                .map(TransportFactory::snapshotFormat)
+                                .orElse(SnapshotFormat.NATIVE));
+        var storage =
+                new RaftLogStorage(
+                        log,
+                        metrics.logBytesWritten::add,
+                        state.applied().index(),
+                        bootstrap.conf(),
+                        snapshots);
+        RawNode rawNode = rawNode(bootstrap, storage);
+        this.peers = cluster.transportFactory().map(this::peers);
+        this.appendStatistics =
+                peers.map(PeerManager::appendStatistics)
+                        .orElseGet(() -> new AppendStatistics(nanoTime));
+        this.reconfigValidator =
+                new ReconfigValidator(
+                        cluster,
+                        memberId,
+                        state,
+                        peers.map(present -> present::connectedSince),
+                        nanoTime);
+        this.apply = applyLoop();
+        this.raft = raftLoop(rawNode, bootstrap, storage, snapshots, ids.next());
+        this.timeoutClassifier = new TimeoutClassifier(config, raft, reconfigValidator);
+
+        // What callers ask for that takes more than a proposal.
+        this.leadershipTransfer =
+                new LeadershipTransfer(memberId, timeout, reconfigValidator, raft, inbox, nanoTime);
+        this.promoter =
+                new LearnerPromoter(
+                        memberId,
+                        new PromotionHost(),
+                        reconfigValidator,
+                        peerClient,
+                        state,
+                        metrics::promotionFailed);
+        this.leases =
+                new LeaseManager(
+                        config,
+                        state,
+                        ids::next,
+                        proposer::propose,
+                        lessor,
+                        peers.map(present -> leaseForwarder()),
+                        this::isLeader,
+                        nanoTime);
+    }
+
+    /** The first sync point for tokens: a member that serves clients accepts new ones. */
+    private CompletableFuture<Result> publish(Command attributes) {
+        return authentication.sync(() -> proposer.proposeIdempotent(attributes));
+    }
+
+    private boolean isLeader() {
+        return raft.view().isLeader();
+    }
+
+    private long leader() {
+        return raft.view().leader();
+    }
+
+    private long term() {
+        return raft.view().term();
+    }
+
+    private CompletableFuture<?> raiseAlarm(Alarm alarm) {
+        return proposer.proposeIdempotent(new Command.RaiseAlarm(alarm));
+    }
+
+    private void retryCommit() {
+        apply.retryCommit();
+    }
+
+    /** Entries that are committed and not yet applied. */
+    private long backlog() {
+        return raft.view().commit() - apply.applied().index();
+    }
+
+    /** Begins what a replica does by itself now and then. */
+    PeriodicTasks startPeriodicTasks() {
+        return new PeriodicTasks(
+                config.maintenance(),
+                new AutoCompactor.Host(
+                        state::revision,
+                        this::isLeader,
+                        revision -> proposer.propose(new Command.Compact(revision, false))),
+                checker,
+                this::isLeader,
+                nanoTime,
+                runtime.ticker());
+    }
+
+    private CorruptionChecker checker(PeerHashes peerHashes, V2StoreChecker.PeerV2Hashes v2Hashes) {
+        Runnable readBarrier = () -> inbox.readBarrier().join();
+        return new CorruptionChecker(
+                identity.memberId(),
+                new CorruptionChecker.Host(
+                        maintenance::hashKv, state::compactionHashes, readBarrier),
+                peerHashes,
+                new V2StoreChecker(identity.memberId(), state.v2Store(), v2Hashes, readBarrier),
+                corruptMemberId ->
+                        proposer.proposeIdempotent(
+                                new Command.RaiseAlarm(new Alarm(corruptMemberId, Alarm.CORRUPT))));
+    }
+
+    private Lessor lessor() {
+        var times =
+                new Lessor.Timing(
+                        config.tick().toNanos(),
+                        config.electionTimeout().toNanos(),
+                        config.requestTimeout().toNanos(),
+                        config.leaseCheckpoint() ? LEASE_CHECKPOINT_INTERVAL.toNanos() : 0);
+        return new Lessor(
+                state,
+                new Lessor.Host() {
+                    @Override
+                    public CompletableFuture<Result> propose(Command command, long term) {
+                        return proposer.propose(command, term);
+                    }
+
+                    @Override
+                    public CompletableFuture<Void> readBarrier() {
+                        return inbox.readBarrier(LEASE_APPLY_TIMEOUT.toNanos());
+                    }
+                },
+                metrics.leases,
+                nanoTime,
+                times,
+                shutdown::fail);
+    }
+
+    private LeaseForwarder leaseForwarder() {
+        return new LeaseForwarder(
+                lessor,
+                new LeaseForwarder.Leadership(
+                        this::isLeader,
+                        () -> reconfigValidator.member(leader()),
+                        inbox::readBarrier),
+                renewalClient,
+                peerClient,
+                runtime.workers(),
+                nanoTime,
+                config.requestTimeout().toNanos(),
+                config.electionTimeout().toNanos());
+    }
+
+    private PeerManager peers(TransportFactory network) {
+        return new PeerManager(
+                identity,
+                config.peerUrls(),
+                state,
+                inbox::fromPeer,
+                shutdown::onRemoved,
+                disk,
+                metrics.snapshots,
+                nanoTime,
+                network);
+    }
+
+    private RawNode rawNode(Bootstrap bootstrap, RaftLogStorage storage) {
+        var rawNode =
+                new RawNode(
+                        new RaftConfig(
+                                identity.memberId(),
+                                config.electionTicks(),
+                                HEARTBEAT_TICKS,
+                                storage,
+                                state.applied().index(),
+                                ASYNC_STORAGE_WRITES,
+                                MAX_MESSAGE_BYTES,
+                                MAX_APPLY_BYTES,
+                                NO_LIMIT,
+                                MAX_INFLIGHT_MESSAGES,
+                                NO_LIMIT,
+                                CHECK_QUORUM,
+                                config.preVote(),
+                                DISABLE_PROPOSAL_FORWARDING,
+                                STEP_DOWN_ON_REMOVAL,
+                                runtime.random(),
+                                new RaftLoggerAdapter()));
+        if (!bootstrap.bootstrapPeers().isEmpty()) {
+            rawNode.bootstrap(bootstrap.bootstrapPeers());
+        }
+        return rawNode;
+    }
+
+    private ApplyLoop applyLoop() {
+        var checkpointer =
+                new Checkpointer(
+                        config,
+                        log::sizeOnDisk,
+                        nanoTime,
+                        metrics.checkpoints,
+                        position -> events.post(new RaftEvent.Checkpointed(position)),
+                        shutdown::fail,
+                        disk);
+        var observer =
+                new ApplyObserver(
+                        metrics,
+                        identity,
+                        state.clusterVersion().orElse(""),
+                        publisher.versionKnown(),
+                        versionMonitor::updateIfNeeded,
+                        config.maintenance().slowApplyThreshold(),
+                        runtime.wallClock());
+        return new ApplyLoop(
+                state,
+                pending,
+                checkpointer,
+                observer,
+                quota,
+                proposer::raiseQuotaAlarm,
+                config.maintenance().compactionThrottle(),
+                lessor,
+                authentication,
+                nanoTime,
+                runtime.workers(),
+                events::post,
+                shutdown::fail,
+                shutdown::hasFailed,
+                disk);
+    }
+
+    private RaftLoop raftLoop(
+            RawNode rawNode,
+            Bootstrap bootstrap,
+            RaftLogStorage storage,
+            OutgoingSnapshots snapshots,
+            long initialReadId) {
+        return new RaftLoop(
+                events,
+                identity.memberId(),
+                rawNode,
+                bootstrap.conf(),
+                state.applied(),
+                storage,
+                disk,
+                new RaftLoop.LogCompactor(config.catchUpEntries(), config.maxLogBytes()),
+                new ReadIndexQueue(metrics, initialReadId),
+                pending,
+                new ForwardedProposalBuffer(config.electionTicks()),
+                new ProposalRetries(config.electionTicks()),
+                metrics,
+                snapshots,
+                peers.<PeerSender>map(present -> present).orElse(PeerSender.NONE),
+                new HeartbeatDelayDetector(config.tick(), metrics.lateHeartbeats),
+                nanoTime,
+                new RaftCallbacks());
+    }
+
+    /** What a promotion asks of this replica. */
+    private final class PromotionHost implements LearnerPromoter.Host {
+        @Override
+        public long leader() {
+            return NodeComponents.this.leader();
+        }
+
+        @Override
+        public CompletableFuture<RaftStatus> raftStatus() {
+            return inbox.status();
+        }
+
+        @Override
+        public CompletableFuture<Result> propose(Command change) {
+            return proposer.propose(change);
+        }
+
+        @Override
+        public CompletableFuture<Void> readBarrier() {
+            return inbox.readBarrier();
+        }
+    }
+
+    /** What raft's decisions set off in the other parts. */
+    private final class RaftCallbacks implements RaftLoop.Callbacks {
+        @Override
+        public void apply(List<Entry> entries, List<Message> responses) {
+            apply.apply(entries, responses);
+        }
+
+        @Override
+        public long appliedIndex() {
+            return apply.applied().index();
+        }
+
+        @Override
+        public void install(ReceivedSnapshot snapshot) {
+            apply.install(snapshot);
+        }
+
+        @Override
+        public void onLeaderReady(long term) {
+            lessor.promote(term);
+            versionMonitor.updateIfNeeded();
+        }
+
+        @Override
+        public void onLeadershipLost() {
+            lessor.demote();
+        }
+
+        @Override
+        public void onMembershipChanged() {
+            peers.ifPresent(present -> present.update(state.members()));
+            if (state.isRemovedMember(identity.memberId())) {
+                shutdown.onRemoved();
+            }
+        }
+
+        @Override
+        public EtcdError timeoutError(long deadline) {
+            return timeoutClassifier.classify(deadline);
+        }
+
+        @Override
+        public void onFailure(Throwable cause) {
+            shutdown.fail(cause);
+        }
+    }
+}

@@ -1,0 +1,482 @@
+package io.quorate.engine.node;
+
+import static java.lang.System.Logger.Level.INFO;
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.engine.node.codec.RaftMessageCodec;
+import io.quorate.engine.node.metrics.AppendStatistics;
+import io.quorate.engine.node.metrics.SnapshotMetrics;
+import io.quorate.engine.node.peer.PeerHandler;
+import io.quorate.engine.node.peer.TransportFactory;
+import io.quorate.engine.node.proposal.ProposalValidator;
+import io.quorate.engine.node.raft.PeerSender;
+import io.quorate.engine.node.raft.RaftEvent;
+import io.quorate.engine.node.snapshot.ReceivedSnapshot;
+import io.quorate.engine.node.snapshot.SnapshotFormat;
+import io.quorate.engine.node.storage.DiskSpaceMonitor;
+import io.quorate.engine.raft.PeerMessageValidator;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.raft.protocol.Snapshot;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.model.Member;
+import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.RejectionReason;
+import io.quorate.spi.transport.SnapshotBody;
+import io.quorate.spi.transport.Transport;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * The other members: their addresses, by the state's membership, and the messages to and from them.
+ *
+ * <p>A member that nobody here has heard of yet is answered nevertheless, at the URLs that it
+ * names: it may have been added by entries that have not come here, and this member may need it to
+ * get them. Members that were removed are told so and get nothing else.
+ */
+final class PeerManager implements PeerSender, AutoCloseable {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
+    /** Ids in {@link #lastWarnings}. Whatever reaches the peer port can name any number of them. */
+    private static final int MAX_LOGGED_PEERS = 256;
+
+    /** Ticks between two checks for peers whose recorded URLs may be stale. */
+    private static final int STALE_URL_TICKS = 20;
+
+    private final LogIdentity identity;
+    private final StateMachine state;
+    private final Consumer<RaftEvent> raft;
+    private final Runnable onRemoved;
+    private final DiskSpaceMonitor disk;
+    private final SnapshotMetrics metrics;
+    private final LongSupplier nanoTime;
+    private final AppendStatistics appendStatistics;
+    private final SnapshotFormat format;
+    private final Transport transport;
+
+    // Raft thread only: what waits for the flush, by member.
+    private final Map<Long, List<byte[]>> unsent = new LinkedHashMap<>();
+
+    // Guarded by this: the peers that the transport has.
+    private final Map<Long, Peer> known = new HashMap<>();
+    // Guarded by this: the members as last recorded, and as they described themselves when dialing.
+    private final Map<Long, Peer> recorded = new HashMap<>();
+    private final Map<Long, Peer> announced = new HashMap<>();
+    private int ticks;
+    private final Semaphore receiving = new Semaphore(1);
+    // What was logged of a peer last, so that a refusal at each attempt is one line.
+    private final Map<Long, String> lastWarnings = new ConcurrentHashMap<>();
+
+    /**
+     * @param peerUrls of this member
+     * @param raft takes messages
+     * @param onRemoved called when a peer says that this member was removed; may be called
+     *     repeatedly
+     */
+    PeerManager(
+            LogIdentity identity,
+            List<String> peerUrls,
+            StateMachine state,
+            Consumer<RaftEvent> raft,
+            Runnable onRemoved,
+            DiskSpaceMonitor disk,
+            SnapshotMetrics metrics,
+            LongSupplier nanoTime,
+            TransportFactory transportFactory) {
+        this.identity = identity;
+        this.state = state;
+        this.raft = raft;
+        this.onRemoved = onRemoved;
+        this.disk = disk;
+        this.format = transportFactory.snapshotFormat();
+        this.metrics = metrics;
+        this.nanoTime = nanoTime;
+        this.appendStatistics = new AppendStatistics(nanoTime);
+        // Others may call as soon as it is open; threads that need the transport for them wait
+        // until then.
+        synchronized (this) {
+            this.transport =
+                    transportFactory.open(
+                            identity.clusterId(),
+                            new Peer(identity.memberId(), peerUrls),
+                            new InboundHandler());
+        }
+    }
+
+    /** Makes these, but for this member itself, the peers; others are let go. */
+    synchronized void update(List<Member> members) {
+        Map<Long, Peer> desired = new HashMap<>();
+        for (Member member : members) {
+            if (member.peerUrls().stream().allMatch(url -> MemberUrl.tryParse(url).isEmpty())) {
+                // Its last address, or the one that it connects from, stays in use. Otherwise a
+                // running voter would be cut off, and the repair might find no quorum.
+                warnOnce(
+                        member.id(),
+                        "member has no valid peer URL; correct it with \"etcdctl member update\""
+                                + " or remove it with \"etcdctl member remove\"");
+            } else if (member.id() != identity.memberId()) {
+                desired.put(member.id(), new Peer(member.id(), member.peerUrls()));
+            }
+        }
+        recorded.clear();
+        recorded.putAll(desired);
+        // A stranger that wrote to this member stays until it is known to be removed.
+        known.forEach((id, peer) -> {
+            if (!state.isRemovedMember(id)) {
+                desired.putIfAbsent(id, peer);
+            }
+        });
+        known.keySet().stream()
+                .filter(id -> !desired.containsKey(id))
+                .toList()
+                .forEach(this::removePeer);
+        desired.values().forEach(this::put);
+    }
+
+    /**
+     * Adds the URLs that a disconnected peer has announced to those that are dialed.
+     *
+     * <p>The state lags behind the cluster after a restart or during a join, so it may record a URL
+     * that the peer has since left. This member could then never respond to that peer, and never
+     * receive the entry that updates the URL.
+     */
+    synchronized void tick() {
+        if (++ticks % STALE_URL_TICKS != 0) return;
+        announced.forEach((id, peer) -> {
+            if (isConnected(id) || known.get(id).urls().containsAll(peer.urls())) return;
+            var urls = new LinkedHashSet<>(recorded.getOrDefault(id, peer).urls());
+            urls.addAll(peer.urls());
+            put(new Peer(id, List.copyOf(urls)));
+        });
+    }
+
+    private synchronized void put(Peer peer) {
+        Peer old = known.get(peer.memberId());
+        if (peer.equals(old)) {
+            return;
+        }
+        transport.putPeer(peer);
+        known.put(peer.memberId(), peer);
+        LOG.log(
+                INFO,
+                old == null ? "added remote peer" : "updated remote peer",
+                LogFields.of(
+                        "local-member-id",
+                        hex(identity.memberId()),
+                        "remote-peer-id",
+                        hex(peer.memberId()),
+                        "remote-peer-urls",
+                        peer.urls()));
+    }
+
+    private void removePeer(long id) {
+        known.remove(id);
+        announced.remove(id);
+        transport.removePeer(id);
+        LOG.log(
+                INFO,
+                "removed remote peer",
+                LogFields.of(
+                        "local-member-id",
+                        hex(identity.memberId()),
+                        "removed-remote-peer-id",
+                        hex(id)));
+    }
+
+    @Override
+    public void send(Message message) {
+        byte[] bytes = RaftMessageCodec.encode(message);
+        appendStatistics.sent(message, bytes.length);
+        unsent.computeIfAbsent(message.to(), to -> new ArrayList<>()).add(bytes);
+    }
+
+    @Override
+    public void flush() {
+        unsent.forEach(transport::sendAll);
+        unsent.clear();
+    }
+
+    @Override
+    public void sendSnapshot(Message message, ReadView view) {
+        long to = message.to();
+        LOG.log(INFO, "sending database snapshot", logFields(to, message.snapshot()));
+        SnapshotMetrics.Transfer transfer = metrics.sending(to);
+        long start = nanoTime.getAsLong();
+        transport
+                .sendSnapshot(to, RaftMessageCodec.encode(message), new ViewBody(view, format))
+                .whenComplete((done, thrown) -> {
+                    transfer.end(thrown == null, nanoTime.getAsLong() - start);
+                    if (thrown == null) {
+                        LOG.log(INFO, "sent database snapshot", logFields(to, message.snapshot()));
+                    } else {
+                        var fields = logFields(to, message.snapshot());
+                        fields.put("error", String.valueOf(thrown.getMessage()));
+                        LOG.log(WARNING, "failed to send database snapshot", fields);
+                    }
+                    raft.accept(new RaftEvent.SnapshotSent(to, thrown == null));
+                });
+    }
+
+    private Map<String, Object> logFields(long peer, Snapshot snapshot) {
+        return LogFields.of(
+                "local-member-id",
+                hex(identity.memberId()),
+                "remote-peer-id",
+                hex(peer),
+                "snapshot-index",
+                snapshot.index());
+    }
+
+    /** The rows of a view, on their way. */
+    private record ViewBody(ReadView view, SnapshotFormat format) implements SnapshotBody {
+        @Override
+        public void writeTo(OutputStream out) throws IOException {
+            format.write(view, out);
+        }
+
+        @Override
+        public void close() {
+            view.close();
+        }
+    }
+
+    /** {@link System#nanoTime} since when a peer is connected; empty when it is not. */
+    OptionalLong connectedSince(long id) {
+        return transport.connectedSince(id);
+    }
+
+    @Override
+    public boolean isConnected(long memberId) {
+        return connectedSince(memberId).isPresent();
+    }
+
+    AppendStatistics appendStatistics() {
+        return appendStatistics;
+    }
+
+    /** How many others messages get through to. */
+    synchronized int activeCount() {
+        return (int) known.keySet().stream().filter(id -> connectedSince(id).isPresent()).count();
+    }
+
+    @Override
+    public void close() {
+        transport.close();
+    }
+
+    private void warnOnce(long peer, String warning) {
+        warnOnce(peer, warning, "");
+    }
+
+    private void warnOnce(long peer, String warning, String error) {
+        if (lastWarnings.size() > MAX_LOGGED_PEERS) lastWarnings.clear();
+        if (warning.equals(lastWarnings.put(peer, warning))) {
+            return;
+        }
+        var fields =
+                LogFields.of(
+                        "local-member-id", hex(identity.memberId()), "remote-peer-id", hex(peer));
+        if (!error.isEmpty()) {
+            fields.put("error", error);
+        }
+        LOG.log(WARNING, warning, fields);
+    }
+
+    private static String hex(long id) {
+        return Long.toHexString(id);
+    }
+
+    /** What the transport tells. */
+    private final class InboundHandler implements PeerHandler {
+        @Override
+        public Optional<RejectionReason> admit(Peer from) {
+            if (state.isRemovedMember(from.memberId())) {
+                return Optional.of(RejectionReason.REMOVED);
+            }
+            synchronized (PeerManager.this) {
+                if (!known.containsKey(from.memberId())) {
+                    put(from);
+                }
+                announced.put(from.memberId(), from);
+            }
+            return Optional.empty();
+        }
+
+        @Override
+        public void onMessage(long from, byte[] bytes) {
+            onMessages(from, List.of(bytes));
+        }
+
+        @Override
+        public void onMessages(long from, List<byte[]> encoded) {
+            List<Message> messages = new ArrayList<>(encoded.size());
+            for (byte[] bytes : encoded) decode(from, bytes, messages);
+            if (!messages.isEmpty()) raft.accept(new RaftEvent.Step(messages));
+        }
+
+        private void decode(long from, byte[] bytes, List<Message> target) {
+            try {
+                Message message = RaftMessageCodec.decode(bytes);
+                PeerMessageValidator.validate(message, false);
+                if (message.to() == identity.memberId()) {
+                    appendStatistics.received(message, bytes.length);
+                    if (message.type() == MessageType.PROP) addValid(from, message, target);
+                    else target.add(message);
+                }
+            } catch (IllegalArgumentException e) {
+                warnOnce(from, "dropped an invalid or unknown Raft message: " + e.getMessage());
+            }
+        }
+
+        /** Drops the invalid entries of a forwarded proposal; their clients time out. */
+        private void addValid(long from, Message proposal, List<Message> target) {
+            List<Entry> valid = new ArrayList<>(proposal.entries().size());
+            for (Entry entry : proposal.entries()) {
+                Optional<String> rejection = ProposalValidator.rejection(entry, state);
+                if (rejection.isEmpty()) valid.add(entry);
+                else warnOnce(from, "dropped an invalid forwarded proposal", rejection.get());
+            }
+            if (!valid.isEmpty()) target.add(proposal.withEntries(valid));
+        }
+
+        @Override
+        public void onSnapshot(long from, byte[] header, InputStream body) throws IOException {
+            try {
+                receiveSnapshot(from, header, body).join();
+            } catch (CompletionException e) {
+                throw new IOException(String.valueOf(e.getCause().getMessage()), e);
+            }
+        }
+
+        /** One at a time: a state takes in one other. */
+        @Override
+        public CompletableFuture<Void> receiveSnapshot(long from, byte[] header, InputStream body)
+                throws IOException {
+            if (!receiving.tryAcquire()) {
+                throw new IOException("another snapshot is coming in; this one comes later");
+            }
+            CompletableFuture<Void> outcome = null;
+            SnapshotMetrics.Transfer transfer = metrics.receiving(from);
+            long start = nanoTime.getAsLong();
+            try {
+                outcome = receive(from, decodeSnapshotHeader(header), body);
+            } catch (StorageException e) {
+                // The sender tries again.
+                if (e instanceof StorageException.NoSpaceException noSpace) {
+                    disk.onNoSpace(DiskSpaceMonitor.Component.SNAPSHOT, noSpace);
+                }
+                throw new IOException("the storage does not take it: " + e.getMessage(), e);
+            } finally {
+                if (outcome == null) {
+                    transfer.end(false, nanoTime.getAsLong() - start);
+                    receiving.release();
+                }
+            }
+            return outcome.whenComplete((done, thrown) -> {
+                long nanos = nanoTime.getAsLong() - start;
+                transfer.end(thrown == null, nanos);
+                if (thrown == null) metrics.saved(nanos);
+                receiving.release();
+            });
+        }
+
+        private Message decodeSnapshotHeader(byte[] header) throws IOException {
+            try {
+                Message message = RaftMessageCodec.decode(header);
+                PeerMessageValidator.validate(message, true);
+                if (message.to() == identity.memberId()) return message;
+                throw new IOException("the snapshot is addressed to another member");
+            } catch (IllegalArgumentException e) {
+                throw new IOException(e.getMessage(), e);
+            }
+        }
+
+        private CompletableFuture<Void> receive(long from, Message message, InputStream body)
+                throws IOException {
+            LOG.log(INFO, "receiving database snapshot", logFields(from, message.snapshot()));
+            LogPosition position =
+                    new LogPosition(message.snapshot().index(), message.snapshot().term());
+            SnapshotInstaller installer = state.beginInstall(position);
+            boolean staged = false;
+            try {
+                format.read(message.snapshot(), body, installer);
+                installer.prepare();
+                disk.onSpaceAvailable(DiskSpaceMonitor.Component.SNAPSHOT);
+                staged = true;
+            } catch (IOException
+                    | StorageException.IncompatibleFormatException
+                    | StorageException.CorruptionException e) {
+                var fields = logFields(from, message.snapshot());
+                fields.put("error", String.valueOf(e.getMessage()));
+                LOG.log(WARNING, "failed to receive database snapshot", fields);
+                throw e;
+            } finally {
+                if (!staged) {
+                    installer.close();
+                }
+            }
+            ReceivedSnapshot received =
+                    new ReceivedSnapshot(message, installer, new CompletableFuture<>());
+            raft.accept(new RaftEvent.SnapshotReceived(received));
+            return received.future()
+                    .thenRun(() ->
+                            LOG.log(
+                                    INFO,
+                                    "received database snapshot",
+                                    logFields(from, message.snapshot())));
+        }
+
+        @Override
+        public void onUnreachable(long to) {
+            appendStatistics.failed(to);
+            raft.accept(new RaftEvent.Unreachable(to));
+        }
+
+        @Override
+        public void onRejected(long memberId, RejectionReason reason, String explanation) {
+            if (reason == RejectionReason.CLUSTER_ID_MISMATCH) {
+                // Etcd has words of its own for the caller of a stranger, and for the one that a
+                // stranger calls (EX-08).
+                boolean known;
+                synchronized (PeerManager.this) {
+                    known = PeerManager.this.known.containsKey(memberId);
+                }
+                String warning =
+                        known
+                                ? "request sent was ignored by remote peer due to cluster ID"
+                                        + " mismatch"
+                                : "request cluster ID mismatch";
+                warnOnce(memberId, warning, explanation);
+            } else {
+                warnOnce(memberId, explanation);
+            }
+            if (reason == RejectionReason.REMOVED && !state.isRemovedMember(memberId)) {
+                onRemoved.run();
+            }
+        }
+    }
+}

@@ -1,0 +1,346 @@
+package io.quorate.engine.node.apply;
+
+import static java.lang.System.Logger.Level.INFO;
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.ByteSizes;
+import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.node.metrics.NodeMetrics;
+import io.quorate.engine.raft.confchange.ConfChange;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.command.AuthCommand;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.state.mvcc.CompactionReport;
+import io.quorate.engine.state.mvcc.KvHash;
+import io.quorate.spi.storage.LogIdentity;
+
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** Counts and logs what is applied. Apply thread only. */
+public final class ApplyObserver {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
+    private final NodeMetrics metrics;
+    private final LogIdentity identity;
+    private final CompletableFuture<Void> versionKnown;
+    private final Runnable onVersionChangeNeeded;
+    private final long slowThresholdNanos;
+    private final InstantSource wallClock;
+    private String clusterVersion;
+
+    /**
+     * @param clusterVersion as the state has it, empty for none
+     * @param versionKnown completed when there is one
+     * @param onVersionChangeNeeded hears when the cluster may want another one
+     * @param slowThreshold an apply that takes longer is logged
+     */
+    public ApplyObserver(
+            NodeMetrics metrics,
+            LogIdentity identity,
+            String clusterVersion,
+            CompletableFuture<Void> versionKnown,
+            Runnable onVersionChangeNeeded,
+            Duration slowThreshold,
+            InstantSource wallClock) {
+        this.metrics = metrics;
+        this.identity = identity;
+        this.clusterVersion = clusterVersion;
+        this.versionKnown = versionKnown;
+        this.onVersionChangeNeeded = onVersionChangeNeeded;
+        this.slowThresholdNanos = slowThreshold.toNanos();
+        this.wallClock = wallClock;
+        if (!clusterVersion.isEmpty()) {
+            metrics.clusterVersion("", clusterVersion);
+            versionKnown.complete(null);
+        }
+    }
+
+    void applied(Command command, Result result, long nanos) {
+        observe(command, true, nanos);
+        switch (command) {
+            case Command.Put put -> {
+                metrics.puts.increment();
+                countBytes(put);
+            }
+            case Command.DeleteRange delete -> metrics.deletes.increment();
+            case Command.Txn txn -> count(txn, (Result.Txn) result);
+            case Command.Compact compact -> {}
+            case Command.LeaseGrant grant -> metrics.leases.granted(grant.ttl());
+            case Command.LeaseRevoke revoke -> metrics.leases.revoked();
+            case Command.LeaseCheckpoint checkpoint -> {}
+            case Command.MemberAdd add -> {}
+            case Command.MemberRemove remove -> {}
+            case Command.MemberUpdate update -> {}
+            case Command.MemberPromote promote -> {}
+            case Command.MemberAttributes attributes -> {}
+            case Command.ClusterVersion(String version) -> clusterVersionChanged(version);
+            case Command.RaiseAlarm raise -> count((Result.Alarms) result, 1);
+            case Command.ClearAlarm clear -> count((Result.Alarms) result, 0);
+            case Command.Downgrade downgrade -> onVersionChangeNeeded.run();
+            case Command.V2Write change -> {}
+            case AuthCommand auth -> AuthChangeLogger.applied(auth);
+        }
+    }
+
+    /** Whether a snapshot of another member is put in the place of the state now (ME-16). */
+    void snapshotInProgress(boolean inProgress) {
+        metrics.snapshotApplyInProgress.set(inProgress ? 1 : 0);
+    }
+
+    /** It took so long until the state was in place, durably. */
+    void snapshotApplied(long nanos) {
+        metrics.snapshots.synced(nanos);
+    }
+
+    /** The whole state was replaced by that of another member. */
+    void snapshotApplied(StateMachine state) {
+        metrics.reloadStateGauges(identity.memberId(), state);
+        state.clusterVersion()
+                .filter(version -> !version.equals(clusterVersion))
+                .ifPresent(this::clusterVersionChanged);
+    }
+
+    void rejected(Command command, long nanos) {
+        observe(command, false, nanos);
+    }
+
+    void membershipChanged(Command change) {
+        switch (change) {
+            case Command.MemberAdd(Member member) -> added(member);
+            case Command.MemberRemove(long id) -> {
+                metrics.knownPeer(identity.memberId(), id).set(0);
+                LOG.log(INFO, "removed member", logFields("removed-remote-peer-id", id));
+            }
+            case Command.MemberUpdate(long id, var urls) -> {
+                var fields = logFields("updated-remote-peer-id", id);
+                fields.put("updated-remote-peer-urls", urls);
+                LOG.log(INFO, "updated member", fields);
+            }
+            case Command.MemberPromote(long id) -> {
+                metrics.learnersPromoted.increment();
+                LOG.log(INFO, "promote member", logFields("promoted-member-id", id));
+            }
+            default -> throw new IllegalArgumentException("no membership change: " + change);
+        }
+    }
+
+    private Map<String, Object> logFields(String name, long id) {
+        return LogFields.of(
+                "cluster-id",
+                Long.toHexString(identity.clusterId()),
+                "local-member-id",
+                Long.toHexString(identity.memberId()),
+                name,
+                Long.toHexString(id));
+    }
+
+    private void added(Member added) {
+        metrics.knownPeer(identity.memberId(), added.id()).set(1);
+        var fields = logFields("added-peer-id", added.id());
+        fields.put("added-peer-peer-urls", added.peerUrls());
+        fields.put("added-peer-is-learner", added.learner());
+        LOG.log(INFO, "added member", fields);
+    }
+
+    void rejected(ConfChange change, EtcdException rejection) {
+        LOG.log(
+                WARNING,
+                "rejected a membership change",
+                LogFields.of(
+                        "local-member-id",
+                        Long.toHexString(identity.memberId()),
+                        "change",
+                        change.steps().toString(),
+                        "error",
+                        rejection.getMessage()));
+    }
+
+    private void observe(Command command, boolean success, long nanos) {
+        String op = operationName(command);
+        metrics.applied(op, success, nanos);
+        if (nanos > slowThresholdNanos) {
+            metrics.slowApplies.increment();
+            LOG.log(
+                    WARNING,
+                    "apply request took too long",
+                    LogFields.of(
+                            "took",
+                            Duration.ofNanos(nanos),
+                            "expected-duration",
+                            Duration.ofNanos(slowThresholdNanos),
+                            "request",
+                            op));
+        }
+    }
+
+    private void count(Result.Alarms changed, int raised) {
+        for (Alarm alarm : changed.alarms()) {
+            metrics.alarm(alarm).set(raised);
+            LOG.log(
+                    WARNING,
+                    raised == 1 ? "alarm raised" : "alarm disarmed",
+                    LogFields.of(
+                            "alarm", alarm.typeName(), "from", Long.toHexString(alarm.memberId())));
+        }
+    }
+
+    /** A compaction held the apply thread for so long. */
+    void compactionStep(long nanos) {
+        metrics.compactionPause.observe(nanos / 1_000_000);
+    }
+
+    /** A command was applied though the state has outgrown its quota. */
+    void quotaExceeded(long quotaBytes) {
+        LOG.log(
+                WARNING,
+                "message exceeded backend quota; raising alarm",
+                LogFields.of(
+                        "quota-size-bytes",
+                        quotaBytes,
+                        "quota-size",
+                        ByteSizes.format(quotaBytes),
+                        "error",
+                        EtcdError.NO_SPACE.message()));
+    }
+
+    /** A compaction has removed its rows. */
+    void compacted(CompactionReport report, long nanos, long dbSize, long dbSizeInUse) {
+        metrics.compactedKeys.add(report.deletedRecords());
+        // The index is compacted with its rows, without a pause of its own.
+        metrics.indexCompactionPause.observe(0);
+        metrics.compactionTotal.observe(nanos / 1_000_000);
+        metrics.lastCompaction.set(wallClock.millis() / 1000);
+        var fields =
+                LogFields.of(
+                        "compact-revision",
+                        report.revision(),
+                        "took",
+                        Duration.ofNanos(nanos),
+                        "number-of-keys-compacted",
+                        report.deletedRecords());
+        report.hash().ifPresent(hash -> fields.put("hash", Integer.toUnsignedLong(hash.hash())));
+        fields.putAll(
+                LogFields.of(
+                        "current-db-size-bytes",
+                        dbSize,
+                        "current-db-size",
+                        ByteSizes.format(dbSize),
+                        "current-db-size-in-use-bytes",
+                        dbSizeInUse,
+                        "current-db-size-in-use",
+                        ByteSizes.format(dbSizeInUse)));
+        LOG.log(INFO, "finished scheduled compaction", fields);
+        if (report.hash().isEmpty()) {
+            LOG.log(
+                    INFO,
+                    "previous compaction was interrupted, skip storing compaction hash value");
+            return;
+        }
+        KvHash hash = report.hash().get();
+        LOG.log(
+                INFO,
+                "storing new hash",
+                LogFields.of(
+                        "hash",
+                        Integer.toUnsignedLong(hash.hash()),
+                        "revision",
+                        hash.hashRevision(),
+                        "compact-revision",
+                        hash.compactRevision()));
+    }
+
+    /** A transaction counts as one if it is more than a single operation in disguise. */
+    private void count(Command.Txn txn, Result.Txn result) {
+        List<Command.Op> branch = result.succeeded() ? txn.success() : txn.failure();
+        if (branch.size() != 1) {
+            metrics.txns.increment();
+        }
+        for (int i = 0; i < branch.size(); i++) {
+            switch (branch.get(i)) {
+                case Command.RangeOp range -> metrics.ranges.increment();
+                case Command.PutOp(Command.Put put) -> {
+                    metrics.puts.increment();
+                    countBytes(put);
+                }
+                case Command.DeleteRangeOp delete -> metrics.deletes.increment();
+                case Command.TxnOp(Command.Txn inner) ->
+                        count(inner, ((Result.TxnOpResult) result.results().get(i)).txn());
+                case Command.EmptyOp empty -> {}
+            }
+        }
+    }
+
+    private void countBytes(Command.Put put) {
+        metrics.putBytes.add(put.key().length + put.value().length);
+    }
+
+    private void clusterVersionChanged(String version) {
+        String from = ServerVersion.majorMinor(clusterVersion);
+        String to = ServerVersion.majorMinor(version);
+        String cluster = Long.toHexString(identity.clusterId());
+        String member = Long.toHexString(identity.memberId());
+        if (from.isEmpty()) {
+            LOG.log(
+                    INFO,
+                    "set initial cluster version",
+                    LogFields.of(
+                            "cluster-id",
+                            cluster,
+                            "local-member-id",
+                            member,
+                            "cluster-version",
+                            to));
+        } else {
+            LOG.log(
+                    INFO,
+                    "updated cluster version",
+                    LogFields.of(
+                            "cluster-id",
+                            cluster,
+                            "local-member-id",
+                            member,
+                            "from",
+                            from,
+                            "to",
+                            to));
+        }
+        LOG.log(INFO, "enabled capabilities for version", LogFields.of("cluster-version", to));
+        metrics.clusterVersion(clusterVersion, version);
+        clusterVersion = version;
+        versionKnown.complete(null);
+    }
+
+    /** etcd's name of a request, as its metrics have it. */
+    public static String operationName(Command command) {
+        return switch (command) {
+            case Command.Put put -> "Put";
+            case Command.DeleteRange delete -> "DeleteRange";
+            case Command.Txn txn -> "Txn";
+            case Command.Compact compact -> "Compaction";
+            case Command.LeaseGrant grant -> "LeaseGrant";
+            case Command.LeaseRevoke revoke -> "LeaseRevoke";
+            case Command.LeaseCheckpoint checkpoint -> "LeaseCheckpoint";
+            case Command.MemberAdd add -> "MemberAdd";
+            case Command.MemberRemove remove -> "MemberRemove";
+            case Command.MemberUpdate update -> "MemberUpdate";
+            case Command.MemberPromote promote -> "MemberPromote";
+            case Command.MemberAttributes attributes -> "ClusterMemberAttrSet";
+            case Command.ClusterVersion version -> "ClusterVersionSet";
+            case Command.RaiseAlarm raise -> "Alarm";
+            case Command.ClearAlarm clear -> "Alarm";
+            case Command.Downgrade downgrade -> "DowngradeInfoSet";
+            case Command.V2Write change -> "V2";
+            case AuthCommand auth -> AuthChangeLogger.operationName(auth);
+        };
+    }
+}

@@ -1,0 +1,476 @@
+package io.quorate.engine.node.codec;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
+
+import io.quorate.api.proto.AlarmRequest;
+import io.quorate.api.proto.CompactionRequest;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.LeaseCheckpoint;
+import io.quorate.api.proto.LeaseCheckpointRequest;
+import io.quorate.api.proto.LeaseGrantRequest;
+import io.quorate.api.proto.LeaseRevokeRequest;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.internal.InternalRaftRequest;
+import io.quorate.api.proto.internal.RequestHeader;
+import io.quorate.api.proto.membership.Attributes;
+import io.quorate.api.proto.membership.ClusterMemberAttrSetRequest;
+import io.quorate.api.proto.membership.ClusterVersionSetRequest;
+import io.quorate.api.proto.membership.DowngradeInfoSetRequest;
+import io.quorate.engine.state.command.AuthCommand;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.compat.UnknownEffectException;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.DowngradeInfo;
+import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.v2store.V2Command;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Commands as the data of log entries: etcd's {@code InternalRaftRequest}, so that a log means the
+ * same to etcd's tools. Membership changes are not here: they are entries of a type of their own.
+ */
+public final class CommandCodec {
+    private static final RangeQuery.Order[] ORDERS = RangeQuery.Order.values();
+    private static final RangeQuery.SortTarget[] SORT_TARGETS = RangeQuery.SortTarget.values();
+    private static final Command.Target[] TARGETS = Command.Target.values();
+    private static final Command.Relation[] RELATIONS = Command.Relation.values();
+
+    /**
+     * Messages within each other in an entry; a nested transaction takes two. Protobuf's own limit
+     * of 100 is too low: it lets in a request that is one deeper as an entry, and etcd by default
+     * logs 128 transactions within each other.
+     */
+    private static final int MAX_MESSAGE_DEPTH = 512;
+
+    /** The deepest nesting of transactions that {@link #decode} accepts. */
+    public static final int MAX_TXN_DEPTH = (MAX_MESSAGE_DEPTH - 1) / 2;
+
+    private CommandCodec() {}
+
+    /** What an entry asks for, and on whose behalf. */
+    public record Request(Command command, Caller caller) {
+        /** A question that etcd sends through its log. Its command is null. */
+        static final Request NO_OP = new Request(null, Caller.ANONYMOUS);
+
+        public boolean hasEffect() {
+            return command != null;
+        }
+    }
+
+    /** The command as an entry's data, which may share the command's arrays. */
+    public static byte[] encode(long requestId, Command command, Caller caller) {
+        InternalRaftRequest.Builder request =
+                InternalRaftRequest.newBuilder()
+                        .setHeader(
+                                RequestHeader.newBuilder()
+                                        .setID(requestId)
+                                        .setUsername(caller.user())
+                                        .setAuthRevision(caller.authRevision()));
+        switch (command) {
+            case Command.Put put -> request.setPut(encode(put));
+            case Command.DeleteRange delete -> request.setDeleteRange(encode(delete));
+            case Command.Txn txn -> request.setTxn(encode(txn));
+            case Command.Compact(long revision, boolean physical) ->
+                    request.setCompaction(
+                            CompactionRequest.newBuilder()
+                                    .setRevision(revision)
+                                    .setPhysical(physical));
+            case Command.LeaseGrant(long id, long ttl) ->
+                    request.setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl));
+            case Command.LeaseRevoke(long id) ->
+                    request.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id));
+            case Command.LeaseCheckpoint(var checkpoints) ->
+                    request.setLeaseCheckpoint(encode(checkpoints));
+            case Command.MemberAttributes(var id, var name, var clientUrls) ->
+                    request.setClusterMemberAttrSet(
+                            ClusterMemberAttrSetRequest.newBuilder()
+                                    .setMemberID(id)
+                                    .setMemberAttributes(
+                                            Attributes.newBuilder()
+                                                    .setName(name)
+                                                    .addAllClientUrls(clientUrls)));
+            case Command.ClusterVersion(String version) ->
+                    request.setClusterVersionSet(
+                            ClusterVersionSetRequest.newBuilder().setVer(version));
+            case Command.RaiseAlarm(Alarm alarm) ->
+                    request.setAlarm(encode(AlarmRequest.AlarmAction.ACTIVATE, alarm));
+            case Command.ClearAlarm(Alarm alarm) ->
+                    request.setAlarm(encode(AlarmRequest.AlarmAction.DEACTIVATE, alarm));
+            case Command.Downgrade(DowngradeInfo info) ->
+                    request.setDowngradeInfoSet(
+                            DowngradeInfoSetRequest.newBuilder()
+                                    .setEnabled(info.enabled())
+                                    .setVer(info.targetVersion()));
+            case Command.V2Write(V2Command change) -> request.setV2(V2CommandCodec.encode(change));
+            case AuthCommand auth -> AuthCommandCodec.encode(auth, request);
+            case Command.MemberAdd add -> throw notARequest(add);
+            case Command.MemberRemove remove -> throw notARequest(remove);
+            case Command.MemberUpdate update -> throw notARequest(update);
+            case Command.MemberPromote promote -> throw notARequest(promote);
+        }
+        return request.build().toByteArray();
+    }
+
+    private static IllegalArgumentException notARequest(Command change) {
+        return new IllegalArgumentException(
+                "a membership change goes through raft as such, not as a request: " + change);
+    }
+
+    /**
+     * The id in the header of encoded data, without decoding the rest; 0 when there is none.
+     *
+     * @throws InvalidProtocolBufferException when the data is no request
+     */
+    public static long requestId(byte[] data) throws InvalidProtocolBufferException {
+        try {
+            CodedInputStream in = CodedInputStream.newInstance(data);
+            for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+                if (WireFormat.getTagFieldNumber(tag) == InternalRaftRequest.HEADER_FIELD_NUMBER) {
+                    in.readRawVarint32();
+                    return headerId(in);
+                }
+                in.skipField(tag);
+            }
+            return 0;
+        } catch (InvalidProtocolBufferException e) {
+            throw e;
+        } catch (IOException e) {
+            throw new AssertionError("the data is in the heap", e);
+        }
+    }
+
+    private static long headerId(CodedInputStream in) throws IOException {
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            if (WireFormat.getTagFieldNumber(tag) == RequestHeader.ID_FIELD_NUMBER) {
+                return in.readUInt64();
+            }
+            in.skipField(tag);
+        }
+        return 0;
+    }
+
+    /**
+     * @throws InvalidProtocolBufferException when the data is no request
+     * @throws IllegalArgumentException when this release does not know the request
+     */
+    public static Request decode(byte[] data) throws InvalidProtocolBufferException {
+        return decode(data, false);
+    }
+
+    /**
+     * As {@link #decode(byte[])}.
+     *
+     * @param mixedCluster whether members of etcd's own apply it too
+     */
+    static Request decode(byte[] data, boolean mixedCluster) throws InvalidProtocolBufferException {
+        Optional<Request> legacy = LegacyV2EntryDecoder.decode(data);
+        if (legacy.isPresent()) return legacy.get();
+        CodedInputStream in = CodedInputStream.newInstance(data);
+        in.setRecursionLimit(MAX_MESSAGE_DEPTH);
+        InternalRaftRequest request = InternalRaftRequest.parser().parseFrom(in);
+        in.checkLastTagWas(0);
+        if (isReadOnly(request)) return Request.NO_OP;
+        if (mixedCluster) AuthCommandCodec.requireHashedPassword(request);
+        RequestHeader header = request.getHeader();
+        Caller caller =
+                header.getAuthRevision() == 0 && header.getUsername().isEmpty()
+                        ? Caller.ANONYMOUS
+                        : new Caller(header.getUsername(), header.getAuthRevision());
+        return new Request(command(request), caller);
+    }
+
+    private static boolean isReadOnly(InternalRaftRequest request) {
+        if (!request.hasAlarm()) return request.hasRange() || request.hasDowngradeVersionTest();
+        AlarmRequest.AlarmAction action = request.getAlarm().getAction();
+        return action != AlarmRequest.AlarmAction.ACTIVATE
+                && action != AlarmRequest.AlarmAction.DEACTIVATE;
+    }
+
+    private static Command command(InternalRaftRequest request)
+            throws InvalidProtocolBufferException {
+        if (request.hasPut()) {
+            return decode(request.getPut());
+        }
+        if (request.hasDeleteRange()) {
+            return decode(request.getDeleteRange());
+        }
+        if (request.hasTxn()) {
+            return decode(request.getTxn());
+        }
+        if (request.hasCompaction()) {
+            CompactionRequest compaction = request.getCompaction();
+            return new Command.Compact(compaction.getRevision(), compaction.getPhysical());
+        }
+        if (request.hasLeaseGrant()) {
+            LeaseGrantRequest grant = request.getLeaseGrant();
+            return new Command.LeaseGrant(grant.getID(), grant.getTTL());
+        }
+        if (request.hasLeaseRevoke()) {
+            return new Command.LeaseRevoke(request.getLeaseRevoke().getID());
+        }
+        if (request.hasLeaseCheckpoint()) {
+            return decode(request.getLeaseCheckpoint());
+        }
+        if (request.hasClusterMemberAttrSet()) {
+            ClusterMemberAttrSetRequest set = request.getClusterMemberAttrSet();
+            Attributes attributes = set.getMemberAttributes();
+            return new Command.MemberAttributes(
+                    set.getMemberID(),
+                    attributes.getName(),
+                    List.copyOf(attributes.getClientUrlsList()));
+        }
+        if (request.hasClusterVersionSet()) {
+            return new Command.ClusterVersion(request.getClusterVersionSet().getVer());
+        }
+        if (request.hasAlarm()) {
+            return decode(request.getAlarm());
+        }
+        if (request.hasDowngradeInfoSet()) {
+            DowngradeInfoSetRequest set = request.getDowngradeInfoSet();
+            return new Command.Downgrade(new DowngradeInfo(set.getEnabled(), set.getVer()));
+        }
+        if (request.hasV2()) {
+            return new Command.V2Write(V2CommandCodec.decode(request.getV2()));
+        }
+        Optional<AuthCommand> auth = AuthCommandCodec.decode(request);
+        if (auth.isPresent()) {
+            return auth.get();
+        }
+        if (request.toBuilder().clearID().clearHeader().build().getSerializedSize() == 0) {
+            throw new InvalidProtocolBufferException("the request has no operation");
+        }
+        throw new UnknownEffectException(
+                "request with the fields "
+                        + request.getAllFields().keySet()
+                        + " and unknown fields "
+                        + request.getUnknownFields().asMap().keySet());
+    }
+
+    private static AlarmRequest encode(AlarmRequest.AlarmAction action, Alarm alarm) {
+        return AlarmRequest.newBuilder()
+                .setAction(action)
+                .setMemberID(alarm.memberId())
+                .setAlarmValue(alarm.type())
+                .build();
+    }
+
+    private static Command decode(AlarmRequest request) {
+        Alarm alarm = new Alarm(request.getMemberID(), request.getAlarmValue());
+        return request.getAction() == AlarmRequest.AlarmAction.ACTIVATE
+                ? new Command.RaiseAlarm(alarm)
+                : new Command.ClearAlarm(alarm);
+    }
+
+    private static LeaseCheckpointRequest encode(List<Command.Checkpoint> checkpoints) {
+        LeaseCheckpointRequest.Builder request = LeaseCheckpointRequest.newBuilder();
+        for (Command.Checkpoint checkpoint : checkpoints) {
+            request.addCheckpoints(
+                    LeaseCheckpoint.newBuilder()
+                            .setID(checkpoint.id())
+                            .setRemainingTTL(checkpoint.remainingTtl()));
+        }
+        return request.build();
+    }
+
+    private static Command.LeaseCheckpoint decode(LeaseCheckpointRequest request) {
+        return new Command.LeaseCheckpoint(
+                request.getCheckpointsList().stream()
+                        .map(checkpoint ->
+                                new Command.Checkpoint(
+                                        checkpoint.getID(), checkpoint.getRemainingTTL()))
+                        .toList());
+    }
+
+    private static PutRequest encode(Command.Put put) {
+        return PutRequest.newBuilder()
+                .setKey(bytes(put.key()))
+                .setValue(bytes(put.value()))
+                .setLease(put.lease())
+                .setPrevKv(put.prevKv())
+                .setIgnoreValue(put.ignoreValue())
+                .setIgnoreLease(put.ignoreLease())
+                .build();
+    }
+
+    private static Command.Put decode(PutRequest put) {
+        return new Command.Put(
+                put.getKey().toByteArray(),
+                put.getValue().toByteArray(),
+                put.getLease(),
+                put.getPrevKv(),
+                put.getIgnoreValue(),
+                put.getIgnoreLease());
+    }
+
+    private static DeleteRangeRequest encode(Command.DeleteRange delete) {
+        return DeleteRangeRequest.newBuilder()
+                .setKey(bytes(delete.key()))
+                .setRangeEnd(bytes(delete.rangeEnd()))
+                .setPrevKv(delete.prevKv())
+                .build();
+    }
+
+    private static Command.DeleteRange decode(DeleteRangeRequest delete) {
+        return new Command.DeleteRange(
+                delete.getKey().toByteArray(),
+                delete.getRangeEnd().toByteArray(),
+                delete.getPrevKv());
+    }
+
+    private static TxnRequest encode(Command.Txn txn) {
+        TxnRequest.Builder request = TxnRequest.newBuilder();
+        for (Command.Compare compare : txn.compares()) {
+            request.addCompare(encode(compare));
+        }
+        for (Command.Op op : txn.success()) {
+            request.addSuccess(encode(op));
+        }
+        for (Command.Op op : txn.failure()) {
+            request.addFailure(encode(op));
+        }
+        return request.build();
+    }
+
+    private static Command.Txn decode(TxnRequest txn) {
+        return new Command.Txn(
+                txn.getCompareList().stream().map(CommandCodec::decode).toList(),
+                txn.getSuccessList().stream().map(CommandCodec::decode).toList(),
+                txn.getFailureList().stream().map(CommandCodec::decode).toList());
+    }
+
+    private static RequestOp encode(Command.Op op) {
+        RequestOp.Builder request = RequestOp.newBuilder();
+        switch (op) {
+            case Command.RangeOp(RangeQuery query) -> request.setRequestRange(encode(query));
+            case Command.PutOp(Command.Put put) -> request.setRequestPut(encode(put));
+            case Command.DeleteRangeOp(Command.DeleteRange delete) ->
+                    request.setRequestDeleteRange(encode(delete));
+            case Command.TxnOp(Command.Txn txn) -> request.setRequestTxn(encode(txn));
+            case Command.EmptyOp empty -> {}
+        }
+        return request.build();
+    }
+
+    private static Command.Op decode(RequestOp op) {
+        return switch (op.getRequestCase()) {
+            case REQUEST_RANGE -> new Command.RangeOp(decode(op.getRequestRange()));
+            case REQUEST_PUT -> new Command.PutOp(decode(op.getRequestPut()));
+            case REQUEST_DELETE_RANGE ->
+                    new Command.DeleteRangeOp(decode(op.getRequestDeleteRange()));
+            case REQUEST_TXN -> new Command.TxnOp(decode(op.getRequestTxn()));
+            case REQUEST_NOT_SET -> new Command.EmptyOp();
+        };
+    }
+
+    private static io.quorate.api.proto.Compare encode(Command.Compare compare) {
+        io.quorate.api.proto.Compare.Builder request =
+                io.quorate.api.proto.Compare.newBuilder()
+                        .setKey(bytes(compare.key()))
+                        .setRangeEnd(bytes(compare.rangeEnd()))
+                        .setTargetValue(compare.target().ordinal())
+                        .setResultValue(compare.relation().ordinal());
+        switch (compare.target()) {
+            case VERSION -> request.setVersion(compare.number());
+            case CREATE -> request.setCreateRevision(compare.number());
+            case MOD -> request.setModRevision(compare.number());
+            case VALUE -> request.setValue(bytes(compare.value()));
+            case LEASE -> request.setLease(compare.number());
+        }
+        return request.build();
+    }
+
+    private static Command.Compare decode(io.quorate.api.proto.Compare compare) {
+        Command.Target target = byOrdinal(TARGETS, compare.getTargetValue(), null);
+        Command.Relation relation = byOrdinal(RELATIONS, compare.getResultValue(), null);
+        if (target == null || relation == null) {
+            return emulateUnknownCompare(compare, target, relation);
+        }
+        long number =
+                switch (target) {
+                    case VERSION -> compare.getVersion();
+                    case CREATE -> compare.getCreateRevision();
+                    case MOD -> compare.getModRevision();
+                    case VALUE -> 0;
+                    case LEASE -> compare.getLease();
+                };
+        return new Command.Compare(
+                compare.getKey().toByteArray(),
+                compare.getRangeEnd().toByteArray(),
+                target,
+                relation,
+                number,
+                compare.getValue().toByteArray());
+    }
+
+    /**
+     * We refuse a compare of unknown kind where it comes in, but etcd logs it. This one comes out
+     * as that does there, so that no client of etcd can stop our members.
+     */
+    private static Command.Compare emulateUnknownCompare(
+            io.quorate.api.proto.Compare compare,
+            Command.Target target,
+            Command.Relation relation) {
+        boolean succeeds = relation == null || relation == Command.Relation.EQUAL;
+        // No version is below 0, and only a key that is there has a value to compare.
+        return new Command.Compare(
+                compare.getKey().toByteArray(),
+                compare.getRangeEnd().toByteArray(),
+                Command.Target.VERSION,
+                succeeds ? Command.Relation.GREATER : Command.Relation.LESS,
+                target == Command.Target.VALUE ? 0 : -1,
+                new byte[0]);
+    }
+
+    private static RangeRequest encode(RangeQuery query) {
+        return RangeRequest.newBuilder()
+                .setKey(bytes(query.key()))
+                .setRangeEnd(bytes(query.rangeEnd()))
+                .setLimit(query.limit())
+                .setRevision(query.revision())
+                .setSortOrderValue(query.order().ordinal())
+                .setSortTargetValue(query.sortTarget().ordinal())
+                .setKeysOnly(query.keysOnly())
+                .setCountOnly(query.countOnly())
+                .setMinModRevision(query.minModRevision())
+                .setMaxModRevision(query.maxModRevision())
+                .setMinCreateRevision(query.minCreateRevision())
+                .setMaxCreateRevision(query.maxCreateRevision())
+                .build();
+    }
+
+    private static RangeQuery decode(RangeRequest range) {
+        return new RangeQuery(
+                range.getKey().toByteArray(),
+                range.getRangeEnd().toByteArray(),
+                range.getLimit(),
+                range.getRevision(),
+                byOrdinal(ORDERS, range.getSortOrderValue(), RangeQuery.Order.NONE),
+                byOrdinal(SORT_TARGETS, range.getSortTargetValue(), RangeQuery.SortTarget.KEY),
+                range.getKeysOnly(),
+                range.getCountOnly(),
+                range.getMinModRevision(),
+                range.getMaxModRevision(),
+                range.getMinCreateRevision(),
+                range.getMaxCreateRevision());
+    }
+
+    private static <E> E byOrdinal(E[] values, int number, E fallback) {
+        return number < 0 || number >= values.length ? fallback : values[number];
+    }
+
+    /** No copy: neither the command nor the bytes made from it are changed by anyone. */
+    private static ByteString bytes(byte[] array) {
+        return UnsafeByteOperations.unsafeWrap(array);
+    }
+}

@@ -1,0 +1,81 @@
+package io.quorate.engine.node.codec;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.quorate.api.proto.datadir.V2Request;
+import io.quorate.api.proto.internal.Request;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.compat.UnknownEffectException;
+import io.quorate.engine.state.membership.MemberJson;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.Member;
+
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Entries that hold a bare request of the v2 API. Etcd 3.5 writes them even where that API is off:
+ * its members publish their names so, and its leader the version of the cluster.
+ */
+final class LegacyV2EntryDecoder {
+    /** The tag of the id, which etcd writes first. Newer requests have theirs in a header. */
+    private static final byte ID_TAG = 0x08;
+
+    private static final Set<String> METHODS = Set.of("PUT", "POST", "DELETE", "QGET", "SYNC");
+    private static final Pattern ATTRIBUTES =
+            Pattern.compile("/0/members/([0-9a-f]{1,16})/attributes");
+
+    private LegacyV2EntryDecoder() {}
+
+    /**
+     * What an entry asks for; empty when it is of another kind.
+     *
+     * @throws UnknownEffectException for a change of the cluster that etcd 3.5 does not write
+     */
+    static Optional<CommandCodec.Request> decode(byte[] data)
+            throws InvalidProtocolBufferException {
+        if (data.length == 0 || data[0] != ID_TAG) return Optional.empty();
+        V2Request request = V2Request.parseFrom(data);
+        String method = request.getMethod().toStringUtf8();
+        if (!METHODS.contains(method)) return Optional.empty();
+        return Optional.of(
+                method.equals("QGET")
+                        ? CommandCodec.Request.NO_OP
+                        : new CommandCodec.Request(
+                                command(sanitizeUtf8(request)), Caller.PREAUTHORIZED));
+    }
+
+    private static Command command(Request request) {
+        String path = request.getPath();
+        if (!path.startsWith("/0/")) {
+            return new Command.V2Write(V2CommandCodec.decode(request));
+        }
+        boolean put = request.getMethod().equals("PUT");
+        if (put && path.equals("/0/version")) return new Command.ClusterVersion(request.getVal());
+        Matcher member = ATTRIBUTES.matcher(path);
+        if (!put || !member.matches()) {
+            throw new UnknownEffectException(request.getMethod() + " " + path + " of the v2 store");
+        }
+        Member attributes = MemberJson.read(request.getValBytes().toByteArray());
+        return new Command.MemberAttributes(
+                Long.parseUnsignedLong(member.group(1), 16),
+                attributes.name(),
+                attributes.clientUrls());
+    }
+
+    /** Bytes that are no UTF-8 become the replacement character, as in etcd's own snapshots. */
+    private static Request sanitizeUtf8(V2Request request) throws InvalidProtocolBufferException {
+        V2Request.Builder sanitized = request.toBuilder();
+        sanitized.setPath(toValidUtf8(request.getPath()));
+        sanitized.setValue(toValidUtf8(request.getValue()));
+        sanitized.setPrevValue(toValidUtf8(request.getPrevValue()));
+        return Request.parseFrom(sanitized.build().toByteString());
+    }
+
+    private static ByteString toValidUtf8(ByteString bytes) {
+        return ByteString.copyFromUtf8(bytes.toStringUtf8());
+    }
+}

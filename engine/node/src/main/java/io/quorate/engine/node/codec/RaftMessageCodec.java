@@ -1,0 +1,226 @@
+package io.quorate.engine.node.codec;
+
+import static com.google.protobuf.CodedOutputStream.computeByteArraySizeNoTag;
+import static com.google.protobuf.CodedOutputStream.computeUInt64SizeNoTag;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.WireFormat;
+
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.raft.protocol.Snapshot;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Raft messages as bytes between members: etcd's {@code raftpb.Message}, on every transport (ADR
+ * 23). Fields go from the records to an array of the exact size and back; generated classes between
+ * them would cost objects for each entry and one more copy of its data.
+ *
+ * <p>The type is written first, where a transport can look at it. Numbers are written even when
+ * they are 0, as etcd 3.5 and 3.6 do, and need not be there when they are read. The responses of
+ * storage messages never leave the member and are not carried.
+ */
+public final class RaftMessageCodec {
+    private static final int VARINT = WireFormat.WIRETYPE_VARINT;
+    private static final int BYTES = WireFormat.WIRETYPE_LENGTH_DELIMITED;
+
+    // Tags of a message. Each tag here takes one byte.
+    private static final int TYPE = 1 << 3 | VARINT;
+    private static final int TO = 2 << 3 | VARINT;
+    private static final int FROM = 3 << 3 | VARINT;
+    private static final int TERM = 4 << 3 | VARINT;
+    private static final int LOG_TERM = 5 << 3 | VARINT;
+    private static final int INDEX = 6 << 3 | VARINT;
+    private static final int ENTRY = 7 << 3 | BYTES;
+    private static final int COMMIT = 8 << 3 | VARINT;
+    private static final int SNAPSHOT = 9 << 3 | BYTES;
+    private static final int REJECT = 10 << 3 | VARINT;
+    private static final int REJECT_HINT = 11 << 3 | VARINT;
+    private static final int CONTEXT = 12 << 3 | BYTES;
+    private static final int VOTE = 13 << 3 | VARINT;
+
+    // Tags of an entry.
+    private static final int ENTRY_TYPE = 1 << 3 | VARINT;
+    private static final int ENTRY_TERM = 2 << 3 | VARINT;
+    private static final int ENTRY_INDEX = 3 << 3 | VARINT;
+    private static final int ENTRY_DATA = 4 << 3 | BYTES;
+
+    private static final MessageType[] TYPES = MessageType.values();
+    private static final EntryType[] ENTRY_TYPES = EntryType.values();
+    private static final byte[] EMPTY = {};
+
+    private RaftMessageCodec() {}
+
+    public static byte[] encode(Message message) {
+        byte[] snapshot =
+                message.snapshot() == null
+                        ? EMPTY
+                        : SnapshotMetadataCodec.encode(message.snapshot());
+        byte[] bytes = new byte[Math.toIntExact(size(message) + size(snapshot))];
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+        try {
+            write(out, TYPE, message.type().ordinal());
+            write(out, TO, message.to());
+            write(out, FROM, message.from());
+            write(out, TERM, message.term());
+            write(out, LOG_TERM, message.logTerm());
+            write(out, INDEX, message.index());
+            for (Entry entry : message.entries()) {
+                write(out, ENTRY, size(entry));
+                write(out, ENTRY_TYPE, entry.type().ordinal());
+                write(out, ENTRY_TERM, entry.term());
+                write(out, ENTRY_INDEX, entry.index());
+                write(out, ENTRY_DATA, entry.data());
+            }
+            write(out, COMMIT, message.commit());
+            write(out, SNAPSHOT, snapshot);
+            write(out, REJECT, message.reject() ? 1 : 0);
+            write(out, REJECT_HINT, message.rejectHint());
+            write(out, CONTEXT, message.context());
+            write(out, VOTE, message.vote());
+        } catch (IOException e) {
+            throw new AssertionError("the size was reckoned too small", e);
+        }
+        out.checkNoSpaceLeft();
+        return bytes;
+    }
+
+    private static void write(CodedOutputStream out, int tag, long number) throws IOException {
+        out.write((byte) tag);
+        out.writeUInt64NoTag(number);
+    }
+
+    private static void write(CodedOutputStream out, int tag, byte[] bytes) throws IOException {
+        if (bytes.length == 0) return;
+        out.write((byte) tag);
+        out.writeByteArrayNoTag(bytes);
+    }
+
+    /** Without the snapshot. */
+    private static long size(Message message) {
+        long size = size(message.type().ordinal()) + size(message.to()) + size(message.from());
+        size += size(message.term()) + size(message.logTerm()) + size(message.index());
+        size += size(message.commit()) + size(message.context()) + size(message.vote());
+        size += size(message.reject() ? 1 : 0) + size(message.rejectHint());
+        for (Entry entry : message.entries()) {
+            int entryBytes = size(entry);
+            size += size(entryBytes) + entryBytes;
+        }
+        return size;
+    }
+
+    private static int size(Entry entry) {
+        return size(entry.type().ordinal())
+                + size(entry.term())
+                + size(entry.index())
+                + size(entry.data());
+    }
+
+    private static int size(long number) {
+        return 1 + computeUInt64SizeNoTag(number);
+    }
+
+    private static int size(byte[] bytes) {
+        return bytes.length == 0 ? 0 : 1 + computeByteArraySizeNoTag(bytes);
+    }
+
+    /**
+     * Reads a message. The transport vouches that it is whole: protobuf has no mark for the end.
+     *
+     * @throws IllegalArgumentException for bytes that are no message; nothing is known of the
+     *     sender then but that it is of another release, or broken
+     */
+    public static Message decode(byte[] bytes) {
+        try {
+            return message(CodedInputStream.newInstance(bytes));
+        } catch (IOException e) {
+            throw new IllegalArgumentException("a message that is cut off or makes no sense", e);
+        }
+    }
+
+    private static Message message(CodedInputStream in) throws IOException {
+        MessageType type = null;
+        long to = 0;
+        long from = 0;
+        long term = 0;
+        long logTerm = 0;
+        long index = 0;
+        long commit = 0;
+        long vote = 0;
+        long rejectHint = 0;
+        boolean reject = false;
+        byte[] context = EMPTY;
+        Snapshot snapshot = null;
+        List<Entry> entries = new ArrayList<>();
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            switch (tag) {
+                case TYPE -> type = byOrdinal(TYPES, in.readUInt64(), "a message");
+                case TO -> to = in.readUInt64();
+                case FROM -> from = in.readUInt64();
+                case TERM -> term = in.readUInt64();
+                case LOG_TERM -> logTerm = in.readUInt64();
+                case INDEX -> index = in.readUInt64();
+                case ENTRY -> entries.add(entry(in));
+                case COMMIT -> commit = in.readUInt64();
+                case SNAPSHOT -> snapshot = SnapshotMetadataCodec.decode(in.readByteArray());
+                case REJECT -> reject = in.readBool();
+                case REJECT_HINT -> rejectHint = in.readUInt64();
+                case CONTEXT -> context = in.readByteArray();
+                case VOTE -> vote = in.readUInt64();
+                default -> in.skipField(tag);
+            }
+        }
+        if (type == null) throw new IllegalArgumentException("a message without a type");
+        return new Message(
+                type,
+                to,
+                from,
+                term,
+                logTerm,
+                index,
+                entries,
+                commit,
+                vote,
+                snapshot,
+                reject,
+                rejectHint,
+                context,
+                List.of());
+    }
+
+    private static Entry entry(CodedInputStream in) throws IOException {
+        int outer = in.pushLimit(in.readRawVarint32());
+        EntryType type = EntryType.NORMAL;
+        long term = 0;
+        long index = 0;
+        byte[] data = EMPTY;
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            switch (tag) {
+                case ENTRY_TYPE -> type = byOrdinal(ENTRY_TYPES, in.readUInt64(), "an entry");
+                case ENTRY_TERM -> term = in.readUInt64();
+                case ENTRY_INDEX -> index = in.readUInt64();
+                case ENTRY_DATA -> data = in.readByteArray();
+                // The log would lose the field, and differ from the leader's.
+                default ->
+                        throw new IllegalArgumentException(
+                                "an entry with the unknown field "
+                                        + WireFormat.getTagFieldNumber(tag));
+            }
+        }
+        in.popLimit(outer);
+        return new Entry(term, index, type, data);
+    }
+
+    private static <T> T byOrdinal(T[] types, long number, String kind) {
+        if (number < 0 || number >= types.length) {
+            throw new IllegalArgumentException(kind + " of the unknown type " + number);
+        }
+        return types[(int) number];
+    }
+}

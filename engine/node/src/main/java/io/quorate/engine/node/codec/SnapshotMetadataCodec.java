@@ -1,0 +1,48 @@
+package io.quorate.engine.node.codec;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.proto.raft.SnapshotMetadata;
+import io.quorate.engine.raft.protocol.ConfState;
+import io.quorate.engine.raft.protocol.Snapshot;
+
+import java.io.IOException;
+
+/** What a message says of a snapshot, as etcd's {@code raftpb.Snapshot}. */
+final class SnapshotMetadataCodec {
+    private SnapshotMetadataCodec() {}
+
+    static byte[] encode(Snapshot snapshot) {
+        ConfState conf = snapshot.conf();
+        var metadata = SnapshotMetadata.newBuilder();
+        metadata.setIndex(snapshot.index()).setTerm(snapshot.term());
+        metadata.getConfStateBuilder()
+                .addAllVoters(conf.voters())
+                .addAllLearners(conf.learners())
+                .addAllVotersOutgoing(conf.votersOutgoing())
+                .addAllLearnersNext(conf.learnersNext())
+                .setAutoLeave(conf.autoLeave());
+        return io.quorate.api.proto.raft.Snapshot.newBuilder()
+                .setData(ByteString.copyFrom(snapshot.data()))
+                .setMetadata(metadata)
+                .build()
+                .toByteArray();
+    }
+
+    /** Null for the empty snapshot that etcd 3.5 puts into each of its messages. */
+    static Snapshot decode(byte[] bytes) throws IOException {
+        var snapshot = io.quorate.api.proto.raft.Snapshot.parseFrom(bytes);
+        SnapshotMetadata metadata = snapshot.getMetadata();
+        if (metadata.getIndex() == 0) return null;
+        var members = metadata.getConfState();
+        var conf =
+                new ConfState(
+                        members.getVotersList(),
+                        members.getLearnersList(),
+                        members.getVotersOutgoingList(),
+                        members.getLearnersNextList(),
+                        members.getAutoLeave());
+        return new Snapshot(
+                metadata.getIndex(), metadata.getTerm(), conf, snapshot.getData().toByteArray());
+    }
+}

@@ -1,0 +1,132 @@
+package io.quorate.engine.node.lease;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
+
+import io.quorate.api.proto.LeaseKeepAliveRequest;
+import io.quorate.api.proto.LeaseKeepAliveResponse;
+import io.quorate.api.proto.LeaseTimeToLiveRequest;
+import io.quorate.api.proto.LeaseTimeToLiveResponse;
+import io.quorate.api.proto.ResponseHeader;
+import io.quorate.api.proto.lease.LeaseInternalRequest;
+import io.quorate.api.proto.lease.LeaseInternalResponse;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** What members ask the leader about leases, in the messages that etcd's members use (LE-09). */
+final class LeaseMessageCodec {
+    /** Leases in one batch, at most; the request is then 32 KiB. */
+    static final int MAX_BATCH_SIZE = 4096;
+
+    private LeaseMessageCodec() {}
+
+    /**
+     * Encodes a body of {@code POST /leases/batch}, which etcd does not have: 64-bit big-endian
+     * integers. A request has lease IDs. Its response has, in the same order, the TTL in seconds, 0
+     * for an unknown lease, or a negative number if the renewal should be retried.
+     */
+    static byte[] encodeBatch(long[] values) {
+        ByteBuffer bytes = ByteBuffer.allocate(values.length * Long.BYTES);
+        bytes.asLongBuffer().put(values);
+        return bytes.array();
+    }
+
+    /**
+     * Decodes the lease IDs of a batch request.
+     *
+     * @throws IllegalArgumentException if it is malformed or too large
+     */
+    static long[] decodeBatchRequest(byte[] request) {
+        if (request.length % Long.BYTES != 0 || request.length > MAX_BATCH_SIZE * Long.BYTES) {
+            throw new IllegalArgumentException("error unmarshalling request");
+        }
+        return longs(request);
+    }
+
+    /** Decodes the response to a batch request with {@code count} leases. */
+    static long[] decodeBatchResponse(byte[] response, int count) throws IOException {
+        if (response.length != count * Long.BYTES) {
+            throw new IOException(response.length + " bytes of response to " + count + " renewals");
+        }
+        return longs(response);
+    }
+
+    private static long[] longs(byte[] bytes) {
+        long[] values = new long[bytes.length / Long.BYTES];
+        ByteBuffer.wrap(bytes).asLongBuffer().get(values);
+        return values;
+    }
+
+    static byte[] encodeRenewRequest(long id) {
+        return LeaseKeepAliveRequest.newBuilder().setID(id).build().toByteArray();
+    }
+
+    /**
+     * The lease of a request for its renewal.
+     *
+     * @throws IllegalArgumentException for other bytes
+     */
+    static long decodeRenewRequest(byte[] request) {
+        try {
+            return LeaseKeepAliveRequest.parseFrom(request).getID();
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("error unmarshalling request", e);
+        }
+    }
+
+    static byte[] encodeRenewResponse(long id, long ttl) {
+        return LeaseKeepAliveResponse.newBuilder().setID(id).setTTL(ttl).build().toByteArray();
+    }
+
+    /** The seconds that a renewed lease lives on. */
+    static long decodeRenewResponse(byte[] response) throws IOException {
+        return LeaseKeepAliveResponse.parseFrom(response).getTTL();
+    }
+
+    static byte[] encodeTimeToLiveRequest(long id) {
+        return LeaseInternalRequest.newBuilder()
+                .setLeaseTimeToLiveRequest(LeaseTimeToLiveRequest.newBuilder().setID(id))
+                .build()
+                .toByteArray();
+    }
+
+    /**
+     * What a member wants to know of a lease.
+     *
+     * @param keys whether its keys too
+     */
+    record TimeToLiveRequest(long id, boolean keys) {}
+
+    /**
+     * @throws IllegalArgumentException for other bytes
+     */
+    static TimeToLiveRequest decodeTimeToLiveRequest(byte[] request) {
+        try {
+            var parsed = LeaseInternalRequest.parseFrom(request).getLeaseTimeToLiveRequest();
+            return new TimeToLiveRequest(parsed.getID(), parsed.getKeys());
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("error unmarshalling request", e);
+        }
+    }
+
+    static byte[] encodeTimeToLiveResponse(LeaseTimeToLive time, List<byte[]> keys) {
+        LeaseTimeToLiveResponse.Builder response =
+                LeaseTimeToLiveResponse.newBuilder()
+                        .setHeader(ResponseHeader.getDefaultInstance())
+                        .setID(time.id())
+                        .setTTL(time.remainingTtl())
+                        .setGrantedTTL(time.grantedTtl());
+        keys.forEach(key -> response.addKeys(UnsafeByteOperations.unsafeWrap(key)));
+        return LeaseInternalResponse.newBuilder()
+                .setLeaseTimeToLiveResponse(response)
+                .build()
+                .toByteArray();
+    }
+
+    static LeaseTimeToLive decodeTimeToLiveResponse(byte[] response) throws IOException {
+        var time = LeaseInternalResponse.parseFrom(response).getLeaseTimeToLiveResponse();
+        return new LeaseTimeToLive(time.getID(), time.getGrantedTTL(), time.getTTL());
+    }
+}

@@ -1,0 +1,315 @@
+package io.quorate.engine.node.maintenance;
+
+import static java.lang.System.Logger.Level.ERROR;
+import static java.lang.System.Logger.Level.INFO;
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.maintenance.PeerHashes.Available;
+import io.quorate.engine.node.maintenance.PeerHashes.PeerHash;
+import io.quorate.engine.node.maintenance.PeerHashes.Unavailable;
+import io.quorate.engine.state.mvcc.KvHash;
+import io.quorate.spi.storage.StorageException;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+
+/**
+ * Compares what members hold, by its hash (SE-65 to SE-67). Hashes are compared only where both
+ * members are at the same compact revision, because what compaction has removed cannot count. Reads
+ * the whole state, so each check takes as long as that does; one thread at a time.
+ */
+public final class CorruptionChecker {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
+    /** Stands for the whole cluster when the guilty member is not known. */
+    private static final long WHOLE_CLUSTER = 0;
+
+    private final long memberId;
+    private final Host host;
+    private final PeerHashes peers;
+    private final V2StoreChecker v2Checker;
+    private final LongConsumer raiseAlarm;
+    private long checkedRevision;
+
+    /**
+     * @param v2Checker compares the keys of the v2 API, with each of these checks
+     * @param raiseAlarm raises CORRUPT for a member
+     */
+    public CorruptionChecker(
+            long memberId,
+            Host host,
+            PeerHashes peers,
+            V2StoreChecker v2Checker,
+            LongConsumer raiseAlarm) {
+        this.memberId = memberId;
+        this.host = host;
+        this.peers = peers;
+        this.v2Checker = v2Checker;
+        this.raiseAlarm = raiseAlarm;
+    }
+
+    /**
+     * What a check needs of its own member.
+     *
+     * @param hash of the state at a revision, 0 for the current one
+     * @param compactionHashes remembered ones, oldest first
+     * @param readBarrier waits for it
+     */
+    public record Host(
+            LongFunction<KvHash> hash,
+            Supplier<List<KvHash>> compactionHashes,
+            Runnable readBarrier) {}
+
+    /**
+     * Before this member serves anybody (SE-66).
+     *
+     * @throws StorageException.CorruptionException when another member holds something else
+     */
+    public void initialCheck() {
+        LOG.log(INFO, "starting initial corruption check", localFields());
+        KvHash local = host.hash.apply(0);
+        int mismatches = v2Checker.findMismatchesAtStartup().size();
+        for (PeerHash peer : peers.fetch(local.hashRevision())) {
+            mismatches += initialMismatch(local, peer) ? 1 : 0;
+        }
+        if (mismatches > 0) {
+            throw new StorageException.CorruptionException(
+                    hex(memberId)
+                            + " found data inconsistency with peers; remove this member from the"
+                            + " cluster and add it anew with an empty data directory",
+                    null);
+        }
+        LOG.log(INFO, "initial corruption checking passed; no corruption", localFields());
+    }
+
+    private boolean initialMismatch(KvHash local, PeerHash peer) {
+        return switch (peer) {
+            case Available(long id, KvHash hash) -> {
+                if (hash.hash() == local.hash()) {
+                    yield false;
+                }
+                boolean comparable = hash.compactRevision() == local.compactRevision();
+                LOG.log(
+                        WARNING,
+                        comparable
+                                ? "found different hash values from remote peer"
+                                : "found different compact revision values from remote peer",
+                        comparisonFields("local-member", local, "remote-peer", id, hash));
+                yield comparable;
+            }
+            case Unavailable(long id, String reason) -> {
+                LOG.log(
+                        WARNING,
+                        "cannot fetch hash from remote peer",
+                        LogFields.of(
+                                "local-member-id",
+                                hex(memberId),
+                                "remote-peer-id",
+                                hex(id),
+                                "error",
+                                reason));
+                yield false;
+            }
+        };
+    }
+
+    /**
+     * The leader's look at the current states (SE-65): no follower may be ahead of it, and none may
+     * differ.
+     *
+     * @throws RuntimeException when this member's own state cannot be read now
+     */
+    void periodicCheck() {
+        KvHash before = host.hash.apply(0);
+        List<PeerHash> responses = peers.fetch(before.hashRevision());
+        host.readBarrier.run();
+        KvHash after = host.hash.apply(0);
+        List<Long> corrupt = new ArrayList<>();
+        boolean sameRevisions =
+                after.hashRevision() == before.hashRevision()
+                        && after.compactRevision() == before.compactRevision();
+        if (sameRevisions && after.hash() != before.hash()) {
+            LOG.log(
+                    WARNING,
+                    "found hash mismatch",
+                    comparisonFields("first", before, "second", memberId, after));
+            corrupt.add(memberId);
+        }
+        int checked = 0;
+        for (PeerHash peer : responses) {
+            if (peer instanceof Available(long id, KvHash hash)) {
+                checked++;
+                if (differs(before, after, id, hash)) {
+                    corrupt.add(id);
+                }
+            }
+        }
+        corrupt.addAll(v2Checker.findMismatches());
+        if (!corrupt.isEmpty()) {
+            raiseAlarm.accept(corrupt.getFirst());
+        }
+        LOG.log(
+                INFO,
+                "finished peer corruption check",
+                LogFields.of("number-of-peers-checked", checked));
+    }
+
+    private static boolean differs(KvHash before, KvHash after, long id, KvHash follower) {
+        String violation;
+        if (follower.revision() > after.revision()) {
+            violation = "revision from follower must be less than or equal to leader's";
+        } else if (follower.compactRevision() > after.compactRevision()) {
+            violation = "compact revision from follower must be less than or equal to leader's";
+        } else if (follower.compactRevision() == before.compactRevision()
+                && follower.hash() != before.hash()) {
+            violation = "same compact revision then hashes must match";
+        } else {
+            return false;
+        }
+        LOG.log(
+                WARNING,
+                violation,
+                comparisonFields("leader", after, "follower-peer", id, follower));
+        return true;
+    }
+
+    /**
+     * The leader's look at what members remember of past compactions (SE-67), newest first, until
+     * one was compared with all of them.
+     */
+    void compactionCheck() {
+        LOG.log(INFO, "starting compact hash check", localFields());
+        v2Checker.findMismatches().forEach(raiseAlarm::accept);
+        int checked = 0;
+        for (KvHash local : host.compactionHashes.get().reversed()) {
+            if (local.hashRevision() <= checkedRevision) {
+                break;
+            }
+            checked++;
+            List<PeerHash> responses = peers.fetch(local.hashRevision());
+            if (!responses.isEmpty() && compare(local, responses)) {
+                break;
+            }
+        }
+        LOG.log(
+                INFO,
+                "finished compaction hash check",
+                LogFields.of("number-of-hashes-checked", checked));
+    }
+
+    /** False when some member could not be compared, so that an older hash is worth a look. */
+    private boolean compare(KvHash local, List<PeerHash> responses) {
+        Map<Integer, List<Long>> membersByHash = new TreeMap<>(Integer::compareUnsigned);
+        membersByHash.computeIfAbsent(local.hash(), hash -> new ArrayList<>()).add(memberId);
+        int compared = 0;
+        for (PeerHash peer : responses) {
+            switch (peer) {
+                case Available(long id, KvHash hash)
+                        when hash.compactRevision() == local.compactRevision() -> {
+                    membersByHash.computeIfAbsent(hash.hash(), h -> new ArrayList<>()).add(id);
+                    compared++;
+                }
+                case Available(long id, KvHash hash) ->
+                        logSkipped(
+                                id,
+                                "the peer's CompactRevision "
+                                        + hash.compactRevision()
+                                        + " doesn't match leader's CompactRevision "
+                                        + local.compactRevision());
+                case Unavailable(long id, String reason) ->
+                        logSkipped(id, "no response: " + reason);
+            }
+        }
+        if (membersByHash.size() > 1) {
+            reportMismatch(local, membersByHash, responses.size() + 1);
+            return true;
+        }
+        if (compared < responses.size()) {
+            LOG.log(
+                    WARNING,
+                    "skipped revision in compaction hash check; was not able to check all peers",
+                    checkFields(local, compared));
+            return false;
+        }
+        LOG.log(INFO, "successfully checked hash on whole cluster", checkFields(local, compared));
+        checkedRevision = local.hashRevision();
+        return true;
+    }
+
+    /**
+     * A member that differs from a majority is wrong; without a majority nobody can tell which one
+     * is.
+     */
+    private void reportMismatch(KvHash local, Map<Integer, List<Long>> membersByHash, int members) {
+        int majority = members / 2 + 1;
+        boolean hasMajority =
+                membersByHash.values().removeIf(agreeing -> agreeing.size() >= majority);
+        if (!hasMajority) {
+            raiseAlarm.accept(WHOLE_CLUSTER);
+        }
+        membersByHash.forEach((hash, ids) -> {
+            if (hasMajority) {
+                ids.forEach(raiseAlarm::accept);
+            }
+            var fields = checkFields(local, members - 1);
+            fields.put("peer-hash", Integer.toUnsignedLong(hash));
+            fields.put("peer-ids", ids.stream().map(CorruptionChecker::hex).toList());
+            fields.put("quorum-exist", hasMajority);
+            LOG.log(ERROR, "Detected compaction hash mismatch", fields);
+        });
+    }
+
+    private void logSkipped(long peer, String reason) {
+        LOG.log(
+                WARNING,
+                "Skipped peer's hash",
+                LogFields.of("leader-id", hex(memberId), "peer-id", hex(peer), "reason", reason));
+    }
+
+    private Map<String, Object> localFields() {
+        return LogFields.of("local-member-id", hex(memberId));
+    }
+
+    private Map<String, Object> checkFields(KvHash local, int compared) {
+        return LogFields.of(
+                "leader-id",
+                hex(memberId),
+                "number-of-peers-checked",
+                compared,
+                "revision",
+                local.hashRevision(),
+                "compactRevision",
+                local.compactRevision(),
+                "hash",
+                Integer.toUnsignedLong(local.hash()));
+    }
+
+    private static Map<String, Object> comparisonFields(
+            String prefix, KvHash hash, String otherPrefix, long otherId, KvHash otherHash) {
+        return LogFields.of(
+                prefix + "-revision",
+                hash.revision(),
+                prefix + "-compact-revision",
+                hash.compactRevision(),
+                prefix + "-hash",
+                Integer.toUnsignedLong(hash.hash()),
+                otherPrefix + "-id",
+                hex(otherId),
+                otherPrefix + "-revision",
+                otherHash.revision(),
+                otherPrefix + "-compact-revision",
+                otherHash.compactRevision(),
+                otherPrefix + "-hash",
+                Integer.toUnsignedLong(otherHash.hash()));
+    }
+
+    private static String hex(long id) {
+        return Long.toHexString(id);
+    }
+}

@@ -1,0 +1,128 @@
+package io.quorate.engine.node.maintenance;
+
+import static java.lang.System.Logger.Level.INFO;
+
+import io.quorate.api.common.ByteSizes;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.metrics.Gauge;
+import io.quorate.api.metrics.Histogram;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StoreHash;
+import io.quorate.engine.state.mvcc.KvHash;
+import io.quorate.spi.storage.StorageException;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * What an operator asks of the whole state: hashes and defragmentation. Each takes as long as going
+ * through the state does, in the caller's thread; the clock and the metrics hear how long.
+ */
+public final class MaintenanceOperations {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
+    private final StateMachine state;
+    private final Histogram defragDuration;
+    private final Gauge defragInflight;
+    private final Histogram hashDuration;
+    private final Histogram hashRevDuration;
+    private final LongSupplier nanoTime;
+    private final Consumer<Throwable> onFailure;
+
+    /**
+     * @param onFailure stops the member
+     */
+    public MaintenanceOperations(
+            StateMachine state,
+            MetricRegistry registry,
+            LongSupplier nanoTime,
+            Consumer<Throwable> onFailure) {
+        this.state = state;
+        this.defragDuration =
+                registry.histogram(
+                        "etcd_disk_backend_defrag_duration_seconds",
+                        "The latency distribution of backend defragmentation.",
+                        Histogram.exponential(0.1, 2, 13));
+        this.defragInflight =
+                registry.gauge(
+                        "etcd_disk_defrag_inflight",
+                        "Whether or not defrag is active on the member. 1 means active, 0 means"
+                                + " not.");
+        this.hashDuration =
+                registry.histogram(
+                        "etcd_mvcc_hash_duration_seconds",
+                        "The latency distribution of storage hash operation.",
+                        Histogram.exponential(0.01, 2, 15));
+        this.hashRevDuration =
+                registry.histogram(
+                        "etcd_mvcc_hash_rev_duration_seconds",
+                        "The latency distribution of storage hash by revision operation.",
+                        Histogram.exponential(0.01, 2, 15));
+        this.nanoTime = nanoTime;
+        this.onFailure = onFailure;
+    }
+
+    /** As {@link io.quorate.engine.node.Node#hashKv}. */
+    public KvHash hashKv(long revision) {
+        return timed(hashRevDuration, () -> state.hashKv(revision));
+    }
+
+    /** As {@link io.quorate.engine.node.Node#hash}. */
+    public StoreHash hash() {
+        return timed(hashDuration, state::hash);
+    }
+
+    private <T> T timed(Histogram duration, Supplier<T> work) {
+        long start = nanoTime.getAsLong();
+        T result = work.get();
+        duration.observeNanos(nanoTime.getAsLong() - start);
+        return result;
+    }
+
+    /**
+     * As {@link io.quorate.engine.node.Node#defragment}; told in the log and in the metrics
+     * (MA-10).
+     */
+    public void defragment() {
+        defragInflight.set(1);
+        long sizeBefore = state.sizeOnDisk();
+        long inUseBefore = state.sizeInUse();
+        long start = nanoTime.getAsLong();
+        LOG.log(INFO, "defragmenting", sizes(sizeBefore, inUseBefore));
+        try {
+            state.defragment();
+            defragDuration.observeNanos(nanoTime.getAsLong() - start);
+        } catch (StorageException.NoSpaceException | StorageException.ClosedException e) {
+            // Nothing was lost: the old files are still there.
+            throw e;
+        } catch (StorageException e) {
+            onFailure.accept(e);
+            throw e;
+        } finally {
+            defragInflight.set(0);
+        }
+        long size = state.sizeOnDisk();
+        long inUse = state.sizeInUse();
+        Map<String, Object> fields = sizes(size, inUse);
+        fields.put("current-db-size-bytes-diff", size - sizeBefore);
+        fields.put("current-db-size-in-use-bytes-diff", inUse - inUseBefore);
+        fields.put("took", Duration.ofNanos(nanoTime.getAsLong() - start));
+        LOG.log(INFO, "finished defragmenting directory", fields);
+    }
+
+    private static Map<String, Object> sizes(long size, long inUse) {
+        return LogFields.of(
+                "current-db-size-bytes",
+                size,
+                "current-db-size",
+                ByteSizes.format(size),
+                "current-db-size-in-use-bytes",
+                inUse,
+                "current-db-size-in-use",
+                ByteSizes.format(inUse));
+    }
+}

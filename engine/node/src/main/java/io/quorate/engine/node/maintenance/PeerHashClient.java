@@ -1,0 +1,173 @@
+package io.quorate.engine.node.maintenance;
+
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.JsonReader;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.http.client.Request;
+import io.quorate.engine.node.peer.PeerHttpClient;
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.state.mvcc.KvHash;
+import io.quorate.engine.v2store.V2StoreHash;
+import io.quorate.spi.storage.LogIdentity;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/**
+ * Hashes that other members tell on a page of their peer addresses (PE-03). Asks one after the
+ * other, and a member at one URL after the other; a member that does not answer costs a timeout.
+ */
+public final class PeerHashClient implements PeerHashes {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
+    private final LogIdentity identity;
+    private final Supplier<List<Member>> members;
+    private final PeerHttpClient client;
+
+    /**
+     * @param members as this member knows them
+     */
+    public PeerHashClient(
+            LogIdentity identity, Supplier<List<Member>> members, PeerHttpClient client) {
+        this.identity = identity;
+        this.members = members;
+        this.client = client;
+    }
+
+    @Override
+    public List<PeerHash> fetch(long revision) {
+        List<PeerHash> responses = new ArrayList<>();
+        for (Member member : peers()) {
+            try {
+                String json = "{\"revision\":" + revision + "}";
+                KvHash hash =
+                        fetch(member, "/members/hashkv", json, body -> parseKvHash(body, revision));
+                responses.add(new Available(member.id(), hash));
+            } catch (IOException e) {
+                responses.add(new Unavailable(member.id(), e.getMessage()));
+            }
+        }
+        return responses;
+    }
+
+    /** The hashes of trees of the v2 API, as {@link V2StoreChecker.PeerV2Hashes}. */
+    public Map<Long, V2StoreHash> fetchV2Hashes(long index) {
+        Map<Long, V2StoreHash> responses = new TreeMap<>();
+        for (Member member : peers()) {
+            try {
+                String path = "/members/hashv2?index=" + index;
+                responses.put(member.id(), fetch(member, path, "", PeerHashClient::parseV2Hash));
+            } catch (IOException e) {
+                // It is compared another time.
+            }
+        }
+        return responses;
+    }
+
+    private List<Member> peers() {
+        return members.get().stream().filter(member -> member.id() != identity.memberId()).toList();
+    }
+
+    /** How an answer is read. */
+    private interface ResponseParser<T> {
+        T parse(String body) throws IOException;
+    }
+
+    /** Asks with this JSON as the body, or without one if it is empty. */
+    private <T> T fetch(Member member, String path, String json, ResponseParser<T> parser)
+            throws IOException {
+        Request request =
+                client.request("GET", path)
+                        .withHeader("X-Etcd-Cluster-ID", Long.toHexString(identity.clusterId()));
+        if (!json.isEmpty()) {
+            request = request.withBody("application/json", json.getBytes(StandardCharsets.UTF_8));
+        }
+        String lastError = "it has no peer URL";
+        for (String url : member.peerUrls()) {
+            try {
+                byte[] response = client.send(url, request);
+                return parser.parse(new String(response, StandardCharsets.UTF_8));
+            } catch (PeerHttpClient.HttpStatusException e) {
+                // A member of etcd has no page for the hash of its tree, which is no fault.
+                if (e.body().equals("404 page not found")) throw e;
+                lastError = e.body();
+            } catch (IOException e) {
+                lastError = String.valueOf(e.getMessage());
+            }
+            LOG.log(
+                    WARNING,
+                    "failed hash kv request",
+                    LogFields.of(
+                            "local-member-id",
+                            Long.toHexString(identity.memberId()),
+                            "requested-page",
+                            path,
+                            "remote-peer-endpoint",
+                            url,
+                            "error",
+                            lastError));
+        }
+        throw new IOException(lastError);
+    }
+
+    static V2StoreHash parseV2Hash(String body) throws IOException {
+        long index = 0;
+        long hash = 0;
+        JsonReader json = new JsonReader(body);
+        try {
+            for (boolean more = json.beginObject(); more; more = json.moreFields()) {
+                switch (json.name()) {
+                    case "index" -> index = Long.parseUnsignedLong(json.literal());
+                    case "hash" -> hash = Long.parseUnsignedLong(json.literal());
+                    default -> json.skip(); // of a later release
+                }
+            }
+            json.end();
+        } catch (IllegalArgumentException e) {
+            throw new IOException("not a hash: " + body, e);
+        }
+        return new V2StoreHash(index, hash);
+    }
+
+    /** Numbers that are 0 may be left out, and etcd 3.5 does not repeat the revision asked for. */
+    static KvHash parseKvHash(String body, long requestedRevision) throws IOException {
+        long hash = 0;
+        long compactRevision = 0;
+        long hashRevision = requestedRevision;
+        long revision = 0;
+        JsonReader json = new JsonReader(body);
+        try {
+            for (boolean more = json.beginObject(); more; more = json.moreFields()) {
+                switch (json.name()) {
+                    case "header" -> revision = parseHeaderRevision(json);
+                    case "hash" -> hash = Long.parseLong(json.literal());
+                    case "compact_revision" -> compactRevision = Long.parseLong(json.literal());
+                    case "hash_revision" -> hashRevision = Long.parseLong(json.literal());
+                    default -> json.skip(); // of a later release
+                }
+            }
+            json.end();
+        } catch (IllegalArgumentException e) {
+            throw new IOException("not a hash: " + body, e);
+        }
+        if (revision == 0) {
+            throw new IOException("not a hash: " + body);
+        }
+        return new KvHash((int) hash, compactRevision, hashRevision, revision);
+    }
+
+    private static long parseHeaderRevision(JsonReader json) {
+        long revision = 0;
+        for (boolean more = json.beginObject(); more; more = json.moreFields()) {
+            if (json.name().equals("revision")) revision = Long.parseLong(json.literal());
+            else json.skip();
+        }
+        return revision;
+    }
+}

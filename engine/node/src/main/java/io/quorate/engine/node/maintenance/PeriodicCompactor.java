@@ -1,0 +1,77 @@
+package io.quorate.engine.node.maintenance;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.LongSupplier;
+
+/**
+ * Keeps the history of a period (SE-60). The revision is noted ten times per period, or per hour
+ * where the period is longer. Once the period has passed, the state is compacted to the revision of
+ * one period ago, and then again after each further period, or hour. A compaction that fails is
+ * tried again at the next note.
+ */
+final class PeriodicCompactor extends AutoCompactor {
+    private static final Duration HOUR = Duration.ofHours(1);
+    private static final int SAMPLES_PER_COMPACTION = 10;
+
+    private final Duration interval;
+    private final int maxSamples;
+    private final Deque<Long> samples = new ArrayDeque<>();
+    private long lastRevision;
+    private long lastTick;
+
+    /** Ticks from one compaction to the next. */
+    private long ticksBetweenCompactions;
+
+    PeriodicCompactor(AutoCompaction.Periodic setting, Host host, LongSupplier nanoTime) {
+        super(
+                host,
+                nanoTime,
+                "periodic",
+                LogFields.of("compact-period", setting.period().toString()));
+        Duration period = setting.period();
+        Duration compactionInterval = period.compareTo(HOUR) > 0 ? HOUR : period;
+        interval = compactionInterval.dividedBy(SAMPLES_PER_COMPACTION);
+        long nanos = interval.toNanos();
+        maxSamples = Math.toIntExact(period.toNanos() / nanos) + 1;
+        ticksBetweenCompactions = (period.toNanos() + nanos - 1) / nanos;
+        sample(host.revision().getAsLong());
+    }
+
+    @Override
+    Duration interval() {
+        return interval;
+    }
+
+    @Override
+    long dueRevision(long current) {
+        long oldest = samples.getFirst();
+        if (ticks() - lastTick < ticksBetweenCompactions || oldest == lastRevision) {
+            return NONE;
+        }
+        ticksBetweenCompactions = SAMPLES_PER_COMPACTION;
+        return oldest;
+    }
+
+    @Override
+    void onCompacted(long revision) {
+        lastRevision = revision;
+        lastTick = ticks();
+    }
+
+    @Override
+    void afterTick(long current) {
+        sample(current);
+    }
+
+    private void sample(long revision) {
+        samples.addLast(revision);
+        if (samples.size() > maxSamples) {
+            samples.removeFirst();
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package io.quorate.engine.node.maintenance;
+
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
+import io.quorate.engine.node.runtime.Ticker;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+
+/** What a replica does now and then by itself, each on ticks of its own. */
+public final class PeriodicTasks implements AutoCloseable {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
+    private final List<Ticker.Handle> running = new ArrayList<>();
+
+    /**
+     * @param isLeader whether this member leads; the others have none of these to do
+     */
+    public PeriodicTasks(
+            MaintenanceConfig config,
+            AutoCompactor.Host compactionHost,
+            CorruptionChecker checker,
+            BooleanSupplier isLeader,
+            LongSupplier nanoTime,
+            Ticker ticker) {
+        switch (config.autoCompaction()) {
+            case AutoCompaction.Off off -> {}
+            case AutoCompaction.Periodic periodic ->
+                    start(ticker, new PeriodicCompactor(periodic, compactionHost, nanoTime));
+            case AutoCompaction.Revisions revisions ->
+                    start(ticker, new RevisionCompactor(revisions, compactionHost, nanoTime));
+        }
+        MaintenanceConfig.CorruptCheck check = config.corruptCheck();
+        start(ticker, check.period(), isLeader, checker::periodicCheck);
+        start(ticker, check.compactionPeriod(), isLeader, checker::compactionCheck);
+    }
+
+    private void start(Ticker ticker, AutoCompactor compactor) {
+        running.add(ticker.start(compactor.interval(), compactor::tick));
+    }
+
+    private void start(Ticker ticker, Duration period, BooleanSupplier isLeader, Runnable check) {
+        if (period.isZero()) {
+            return;
+        }
+        running.add(
+                ticker.start(
+                        period,
+                        () -> {
+                            if (isLeader.getAsBoolean()) {
+                                run(check);
+                            }
+                        }));
+    }
+
+    /** A check that cannot be made now is made next time; nothing else may stop the ticks. */
+    private static void run(Runnable check) {
+        try {
+            check.run();
+        } catch (RuntimeException e) {
+            LOG.log(
+                    WARNING,
+                    "failed to check hash KV",
+                    LogFields.of("error", String.valueOf(e.getMessage())));
+        }
+    }
+
+    @Override
+    public void close() {
+        running.forEach(Ticker.Handle::close);
+    }
+}

@@ -1,0 +1,280 @@
+package io.quorate.engine.node.membership;
+
+import static java.lang.System.Logger.Level.INFO;
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.codec.ConfStates;
+import io.quorate.engine.node.codec.MembershipChangeCodec;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.raft.BootstrapPeer;
+import io.quorate.engine.raft.protocol.ConfState;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.membership.MemberJson;
+import io.quorate.engine.state.model.Member;
+import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.StorageException;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.LongStream;
+
+/**
+ * What a replica begins with: a new cluster from the configuration (CS-05), or log and state as an
+ * earlier life left them. Refuses a log and a state that do not belong together.
+ *
+ * @param identity of this member
+ * @param bootstrapPeers of a new cluster, with the membership change for each; empty on a restart
+ * @param conf membership as of what the state has applied
+ * @param initialPeers the members to connect to first. On a restart these are the members in the
+ *     state, which may be none; replaying the log adds the others
+ */
+public record Bootstrap(
+        LogIdentity identity,
+        List<BootstrapPeer> bootstrapPeers,
+        ConfState conf,
+        List<Member> initialPeers) {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
+    /**
+     * @param state as it was found
+     * @throws IllegalArgumentException when the configuration does not fit the data, or itself
+     * @throws StorageException when log and state cannot be used
+     */
+    public static Bootstrap of(
+            NodeConfig config, ClusterSettings cluster, RaftLog log, StateMachine state) {
+        // Before the first write, so that a corrected configuration finds the directory empty.
+        if (log.identity() == null) {
+            checkTransportConfigured(config, cluster);
+        }
+        if (!FirstStartValidator.isPending(log, state.applied())) {
+            Bootstrap restart = restart(log, state);
+            if (cluster.forceNewCluster()) {
+                ForceNewCluster.appendRemovals(log, state, restart.identity);
+            }
+            return restart;
+        }
+        return cluster.join()
+                .map(running -> join(config, running, log))
+                .orElseGet(() -> newCluster(config, log));
+    }
+
+    private static void checkTransportConfigured(NodeConfig config, ClusterSettings cluster) {
+        int members = config.initialCluster().size();
+        if (members > 1 && cluster.transportFactory().isEmpty()) {
+            throw new IllegalArgumentException(
+                    "the initial cluster has "
+                            + members
+                            + " members, but this member has no network to the others; name it"
+                            + " alone in the initial cluster, or give it a transport");
+        }
+    }
+
+    /** A member that joins has nothing yet and hears everything from the leader (RC-09). */
+    private static Bootstrap join(NodeConfig config, ExistingCluster running, RaftLog log) {
+        List<String> ownUrls = config.peerUrls().stream().sorted().toList();
+        Member self =
+                running.members().stream()
+                        .filter(member ->
+                                member.peerUrls().stream().sorted().toList().equals(ownUrls))
+                        .findFirst()
+                        .orElseThrow(() ->
+                                new IllegalArgumentException(
+                                        "no member of the running cluster has the peer URLs "
+                                                + ownUrls
+                                                + "; add this one with etcdctl member add, then"
+                                                + " start it"));
+        LogIdentity identity = new LogIdentity(running.clusterId(), self.id());
+        persistIdentity(log, identity);
+        LOG.log(INFO, "joining existing cluster", logFields(identity));
+        return new Bootstrap(identity, List.of(), ConfState.EMPTY, running.members());
+    }
+
+    /**
+     * A crash between this write and the first unit of the log leaves an identity and nothing else;
+     * the next start then goes on from here.
+     */
+    private static void persistIdentity(RaftLog log, LogIdentity identity) {
+        if (log.identity() == null) {
+            log.initialize(identity);
+        } else if (!log.identity().equals(identity)) {
+            throw new IllegalArgumentException(
+                    "the data directory was made for %s, but the configuration makes %s; give the"
+                                    .formatted(describe(log.identity()), describe(identity))
+                            + " initial cluster and token of the first start, or an empty data"
+                            + " directory");
+        }
+    }
+
+    private static Map<String, Object> logFields(LogIdentity identity) {
+        return LogFields.of(
+                "local-member-id",
+                Long.toHexString(identity.memberId()),
+                "cluster-id",
+                Long.toHexString(identity.clusterId()));
+    }
+
+    /** The members of a new cluster with their ids, ascending. */
+    public static List<Member> initialMembers(NodeConfig config) {
+        return MemberIds.initialMembers(config.initialCluster(), config.clusterToken());
+    }
+
+    private static Bootstrap newCluster(NodeConfig config, RaftLog log) {
+        List<Member> members = initialMembers(config);
+        LogIdentity identity = identity(config, members);
+        persistIdentity(log, identity);
+        LOG.log(INFO, "starting local member", logFields(identity));
+        List<BootstrapPeer> peers =
+                members.stream().map(m -> new BootstrapPeer(m.id(), MemberJson.write(m))).toList();
+        return new Bootstrap(identity, peers, ConfState.EMPTY, members);
+    }
+
+    private static LogIdentity identity(NodeConfig config, List<Member> members) {
+        Set<Long> ids = new HashSet<>();
+        for (Member member : members) {
+            if (!ids.add(member.id())) {
+                throw new IllegalArgumentException(
+                        "two members of the initial cluster have the peer URLs "
+                                + member.peerUrls()
+                                + "; give each its own");
+            }
+        }
+        // By its URLs first: a member that founds a cluster by addresses alone does not know the
+        // names.
+        List<String> ownUrls = config.peerUrls().stream().sorted().toList();
+        Member self =
+                members.stream()
+                        .filter(member -> member.peerUrls().equals(ownUrls))
+                        .findFirst()
+                        .or(() ->
+                                members.stream()
+                                        .filter(member -> member.name().equals(config.name()))
+                                        .findFirst())
+                        .orElseThrow(() ->
+                                new IllegalArgumentException(
+                                        "couldn't find local name \""
+                                                + config.name()
+                                                + "\" in the initial cluster"
+                                                + " configuration"));
+        return new LogIdentity(MemberIds.cluster(ids), self.id());
+    }
+
+    private static Bootstrap restart(RaftLog log, StateMachine state) {
+        LogPosition applied = state.applied();
+        List<Member> members = state.members();
+        LogIdentity identity = log.identity();
+        if (identity == null) {
+            throw corrupt(
+                    "the state stands at index %d, but the Raft log is new; put the log directory"
+                            + " back that belongs to this state, or start from a snapshot",
+                    applied.index());
+        }
+        // Before the log is reset, so that a foreign state costs no entries. A member that was
+        // removed starts once more, to say so (EX-03).
+        if (!members.isEmpty()
+                && !isKnown(state, identity.memberId())
+                && !mayPrecedeOwnAddition(log, state, identity.memberId())) {
+            throw corrupt(
+                    "the log is of %s, which is no member of the cluster in the state at index %d;"
+                            + " put log and state of one member together, or add this one anew",
+                    describe(identity), applied.index());
+        }
+        if (applied.index() > log.lastIndex() || isSupersededBySnapshot(log, applied)) {
+            // I5: a crash between the install of a snapshot and the reset of the log.
+            LOG.log(
+                    WARNING,
+                    "the state is ahead of the log; beginning the log anew at the state",
+                    LogFields.of("state-index", applied.index(), "log-index", log.lastIndex()));
+            log.reset(applied.index(), applied.term());
+        }
+        checkLogContinuesState(log, applied);
+        LOG.log(
+                INFO,
+                "restarting local member",
+                LogFields.of(
+                        "cluster-id",
+                        Long.toHexString(identity.clusterId()),
+                        "local-member-id",
+                        Long.toHexString(identity.memberId()),
+                        "commit-index",
+                        Math.max(log.hardState().commit(), applied.index())));
+        return new Bootstrap(identity, List.of(), ConfStates.of(members), members);
+    }
+
+    /**
+     * Tests whether a state that does not list this member can nevertheless be its own.
+     *
+     * <p>A member that joins applies the cluster's log from the beginning, and its state can be
+     * flushed at any index before the entry that adds it. That entry may not even be in its log
+     * yet. So the state is rejected only on evidence.
+     */
+    private static boolean mayPrecedeOwnAddition(RaftLog log, StateMachine state, long memberId) {
+        LogPosition applied = state.applied();
+        // Only a snapshot puts the state ahead of the log, and a snapshot lists its receiver.
+        if (applied.index() > log.lastIndex() || isSupersededBySnapshot(log, applied)) {
+            return false;
+        }
+        if (log.baseIndex() == 0
+                && additions(log, 1, 1).anyMatch(first -> !isKnown(state, first))) {
+            return false;
+        }
+        // A member campaigns only after it has applied its own addition.
+        return log.hardState().vote() != memberId
+                || additions(log, Math.max(applied.index(), log.baseIndex()) + 1, log.lastIndex())
+                        .anyMatch(id -> id == memberId);
+    }
+
+    /** Returns the IDs of the members that the entries in {@code [first, last]} add. */
+    private static LongStream additions(RaftLog log, long first, long last) {
+        return MembershipChangeCodec.read(log, first, last).stream()
+                .filter(Command.MemberAdd.class::isInstance)
+                .mapToLong(change -> ((Command.MemberAdd) change).member().id());
+    }
+
+    /** Tests whether the state lists a member, as current or as removed. */
+    private static boolean isKnown(StateMachine state, long memberId) {
+        return state.isRemovedMember(memberId)
+                || state.members().stream().anyMatch(member -> member.id() == memberId);
+    }
+
+    /**
+     * A log that has another entry where the state stands, and never heard that it is committed,
+     * was about to be replaced with the state.
+     */
+    private static boolean isSupersededBySnapshot(RaftLog log, LogPosition applied) {
+        return applied.index() > log.baseIndex()
+                && applied.index() > log.hardState().commit()
+                && log.term(applied.index()) != applied.term();
+    }
+
+    /** I4: the log reaches back to the state, and both mean the same entry there. */
+    private static void checkLogContinuesState(RaftLog log, LogPosition applied) {
+        if (applied.index() < log.baseIndex()) {
+            throw corrupt(
+                    "the state stands at index %d, but the log begins after %d, so the entries"
+                            + " between are lost; restore log and state from one backup, or remove"
+                            + " this member from the cluster and add it anew",
+                    applied.index(), log.baseIndex());
+        }
+        long term = log.term(applied.index());
+        if (term != applied.term()) {
+            throw corrupt(
+                    "the state stands at index %d of term %d, but the log has term %d there; put"
+                            + " log and state of one member together",
+                    applied.index(), applied.term(), term);
+        }
+    }
+
+    private static StorageException.CorruptionException corrupt(String format, Object... args) {
+        return new StorageException.CorruptionException(format.formatted(args), null);
+    }
+
+    private static String describe(LogIdentity identity) {
+        return "member %x of cluster %x".formatted(identity.memberId(), identity.clusterId());
+    }
+}

@@ -1,0 +1,117 @@
+package io.quorate.engine.node.membership;
+
+import static java.lang.System.Logger.Level.INFO;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.node.runtime.TickRetry;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.compat.EtcdReleaseLine;
+import io.quorate.engine.state.model.DowngradeInfo;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * What a leader does for the cluster version (CS-05, MA-20): sets that of a new cluster, raises
+ * that of an upgraded one, and lowers that of one to be downgraded.
+ *
+ * <p>Among etcd a new cluster gets the version of its oldest member, and no version from 3.5 on is
+ * raised: etcd joins no cluster of a later version than its own, and the way back is to stay open.
+ */
+public final class ClusterVersionMonitor {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
+    /** What etcd sets while it does not know all members. */
+    private static final String PROVISIONAL = "3.0.0";
+
+    private final StateMachine state;
+    private final BooleanSupplier isLeader;
+    private final BooleanSupplier stopped;
+    private final Function<Command, CompletableFuture<Result>> proposer;
+    private final Supplier<CompletableFuture<Optional<String>>> lowestPeerVersion;
+    private final AtomicBoolean queryInFlight = new AtomicBoolean();
+    private final TickRetry retry = new TickRetry(this::updateIfNeeded);
+
+    /**
+     * @param lowestPeerVersion asks for {@link PeerVersionClient#lowest}, among etcd only
+     */
+    public ClusterVersionMonitor(
+            StateMachine state,
+            BooleanSupplier isLeader,
+            BooleanSupplier stopped,
+            Function<Command, CompletableFuture<Result>> proposer,
+            Supplier<CompletableFuture<Optional<String>>> lowestPeerVersion) {
+        this.state = state;
+        this.isLeader = isLeader;
+        this.stopped = stopped;
+        this.proposer = proposer;
+        this.lowestPeerVersion = lowestPeerVersion;
+    }
+
+    /**
+     * Proposes a version if there is one to propose; with each tick until it is there. Any thread.
+     */
+    public void updateIfNeeded() {
+        DowngradeInfo downgrade = state.downgrade();
+        if (downgrade.enabled()) propose(downgrade.targetVersion(), true);
+        else if (!state.compatibilityMode().isEtcdCompatible()) {
+            propose(ServerVersion.CLUSTER, false);
+        } else if (state.etcdReleaseLine() == EtcdReleaseLine.EARLIER && isLeader.getAsBoolean()) {
+            queryPeers();
+        }
+    }
+
+    private void queryPeers() {
+        if (!queryInFlight.compareAndSet(false, true)) return;
+        lowestPeerVersion
+                .get()
+                .whenComplete((version, thrown) -> {
+                    queryInFlight.set(false);
+                    if (thrown == null) propose(version.orElse(PROVISIONAL), false);
+                    if (thrown != null || version.isEmpty()) retry.schedule();
+                });
+    }
+
+    private void propose(String target, boolean mayLower) {
+        String current = state.clusterVersion().orElse("");
+        boolean lower = mayLower && ServerVersion.isOlder(target, current);
+        if (!isLeader.getAsBoolean() || !(lower || ServerVersion.isOlder(current, target))) {
+            return;
+        }
+        String to = ServerVersion.majorMinor(target);
+        if (current.isEmpty()) {
+            LOG.log(
+                    INFO,
+                    "setting up initial cluster version using v3 API",
+                    LogFields.of("cluster-version", to));
+        } else {
+            LOG.log(
+                    INFO,
+                    "updating cluster version using v3 API",
+                    LogFields.of("from", ServerVersion.majorMinor(current), "to", to));
+        }
+        proposer.apply(new Command.ClusterVersion(target))
+                .whenComplete((result, thrown) -> {
+                    if (thrown == null) {
+                        LOG.log(
+                                INFO,
+                                "cluster version is updated",
+                                LogFields.of("cluster-version", to));
+                    } else if (!stopped.getAsBoolean()) {
+                        retry.schedule();
+                    }
+                });
+    }
+
+    /** A tick of raft's clock. */
+    public void tick() {
+        retry.tick();
+    }
+}

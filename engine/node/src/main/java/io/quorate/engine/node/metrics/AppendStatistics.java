@@ -1,0 +1,188 @@
+package io.quorate.engine.node.metrics;
+
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageType;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * The messages by which a leader extends the logs of the others, counted as etcd's v2 API tells
+ * them (VM-12, VM-13). Any thread.
+ */
+public final class AppendStatistics {
+    private static final double NANOS_PER_MILLI = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final double NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
+
+    private final LongSupplier nanoTime;
+    private final RateWindow sent;
+    private final RateWindow received;
+    private final Map<Long, LatencyTracker> followers = new ConcurrentHashMap<>();
+
+    public AppendStatistics(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+        this.sent = new RateWindow(nanoTime);
+        this.received = new RateWindow(nanoTime);
+    }
+
+    public void sent(Message message, int bytes) {
+        if (message.type() == MessageType.APP) {
+            sent.add(bytes);
+            if (message.isCommitNotice()) return;
+            long last = message.index() + message.entries().size();
+            follower(message.to()).sent(last, nanoTime.getAsLong());
+        }
+    }
+
+    public void received(Message message, int bytes) {
+        switch (message.type()) {
+            case APP -> received.add(bytes);
+            case APP_RESP -> {
+                if (!message.reject()) {
+                    follower(message.from()).acknowledged(message.index(), nanoTime.getAsLong());
+                }
+            }
+            default -> {}
+        }
+    }
+
+    public void failed(long follower) {
+        follower(follower).failed();
+    }
+
+    private LatencyTracker follower(long id) {
+        return followers.computeIfAbsent(id, key -> new LatencyTracker());
+    }
+
+    /** What this member has sent as a leader. */
+    public Rate sent() {
+        return sent.rate();
+    }
+
+    /** What this member has received as a follower. */
+    public Rate received() {
+        return received.rate();
+    }
+
+    /** How another member has answered. */
+    public FollowerStats followerStats(long member) {
+        return follower(member).followerStats();
+    }
+
+    /**
+     * Messages in one direction.
+     *
+     * @param count since the start
+     * @param perSecond of late; 0 when there was none for a second
+     * @param bytesPerSecond likewise
+     */
+    public record Rate(long count, double perSecond, double bytesPerSecond) {}
+
+    /**
+     * Messages to one member. Times are milliseconds from a message to its answer, and 0 before the
+     * first.
+     *
+     * @param failures messages that did not get through
+     * @param successes messages that were answered
+     */
+    public record FollowerStats(
+            double current,
+            double average,
+            double standardDeviation,
+            double minimum,
+            double maximum,
+            long failures,
+            long successes) {}
+
+    /** The last messages in one direction. */
+    private static final class RateWindow {
+        private static final int MAX_SAMPLES = 200;
+
+        private final LongSupplier nanoTime;
+        private final Deque<Sample> samples = new ArrayDeque<>(MAX_SAMPLES);
+        private long count;
+        private long bytes;
+
+        private record Sample(long time, int bytes) {}
+
+        RateWindow(LongSupplier nanoTime) {
+            this.nanoTime = nanoTime;
+        }
+
+        synchronized void add(int size) {
+            count++;
+            bytes += size;
+            samples.add(new Sample(nanoTime.getAsLong(), size));
+            if (samples.size() > MAX_SAMPLES) {
+                bytes -= samples.remove().bytes;
+            }
+        }
+
+        synchronized Rate rate() {
+            boolean idle =
+                    samples.isEmpty()
+                            || nanoTime.getAsLong() - samples.getLast().time > NANOS_PER_SECOND;
+            long nanos = idle ? 0 : samples.getLast().time - samples.getFirst().time;
+            if (nanos == 0) {
+                return new Rate(count, 0, 0);
+            }
+            double seconds = nanos / NANOS_PER_SECOND;
+            return new Rate(count, samples.size() / seconds, bytes / seconds);
+        }
+    }
+
+    /** One message at a time is timed; those that are sent meanwhile are only counted. */
+    private static final class LatencyTracker {
+        private boolean sampling;
+        private long sampledIndex;
+        private long sampleStartNanos;
+        private double current;
+        private double sum;
+        private double sumOfSquares;
+        private double minimum = Double.MAX_VALUE;
+        private double maximum;
+        private long sampleCount;
+        private long failures;
+        private long successes;
+
+        synchronized void sent(long index, long now) {
+            if (!sampling) {
+                sampling = true;
+                sampledIndex = index;
+                sampleStartNanos = now;
+            }
+        }
+
+        synchronized void acknowledged(long index, long now) {
+            successes++;
+            if (sampling && index >= sampledIndex) {
+                sampling = false;
+                sampleCount++;
+                current = (now - sampleStartNanos) / NANOS_PER_MILLI;
+                sum += current;
+                sumOfSquares += current * current;
+                minimum = Math.min(minimum, current);
+                maximum = Math.max(maximum, current);
+            }
+        }
+
+        synchronized void failed() {
+            failures++;
+            sampling = false;
+        }
+
+        synchronized FollowerStats followerStats() {
+            if (sampleCount == 0) {
+                return new FollowerStats(0, 0, 0, 0, 0, failures, successes);
+            }
+            double average = sum / sampleCount;
+            double variance = Math.max(0, sumOfSquares / sampleCount - average * average);
+            return new FollowerStats(
+                    current, average, Math.sqrt(variance), minimum, maximum, failures, successes);
+        }
+    }
+}

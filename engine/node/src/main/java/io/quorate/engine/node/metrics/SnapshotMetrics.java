@@ -1,0 +1,87 @@
+package io.quorate.engine.node.metrics;
+
+import io.quorate.api.metrics.Histogram;
+import io.quorate.api.metrics.MetricRegistry;
+
+/** Snapshots between members, under etcd's names (ME-29, ME-30). Any thread. */
+public final class SnapshotMetrics {
+    private static final double[] DURATION_BUCKETS = Histogram.exponential(0.1, 2, 10);
+
+    private final MetricRegistry registry;
+    private final Histogram saveDuration;
+    private final Histogram fsyncDuration;
+
+    SnapshotMetrics(MetricRegistry registry) {
+        this.registry = registry;
+        saveDuration =
+                registry.histogram(
+                        "etcd_snap_db_save_total_duration_seconds",
+                        "The total latency distributions of v3 snapshot save",
+                        DURATION_BUCKETS);
+        fsyncDuration =
+                registry.histogram(
+                        "etcd_snap_db_fsync_duration_seconds",
+                        "The latency distributions of fsyncing .snap.db file",
+                        Histogram.exponential(0.001, 2, 14));
+    }
+
+    /** A snapshot to this member goes out. */
+    public Transfer sending(long to) {
+        return new Transfer("send", "To", to);
+    }
+
+    /** A snapshot of this member comes in. */
+    public Transfer receiving(long from) {
+        return new Transfer("receive", "From", from);
+    }
+
+    /** A snapshot was taken in, from its first byte until it was in the place of the state. */
+    public void saved(long nanos) {
+        saveDuration.observeNanos(nanos);
+    }
+
+    /** The whole state was put in place, durably. */
+    public void synced(long nanos) {
+        fsyncDuration.observeNanos(nanos);
+    }
+
+    /** One snapshot on its way; {@link #end} is called once. */
+    public final class Transfer {
+        private final String direction;
+        private final String[] labels;
+
+        private Transfer(String direction, String label, long peer) {
+            this.direction = direction;
+            this.labels = new String[] {label, Long.toHexString(peer)};
+            inFlight(1);
+        }
+
+        public void end(boolean success, long nanos) {
+            inFlight(-1);
+            if (success) {
+                count("success", "Total number of successful snapshot " + direction + "s");
+                registry.histogram(
+                                "etcd_network_snapshot_" + direction + "_total_duration_seconds",
+                                "Total latency distributions of v3 snapshot " + direction + "s",
+                                DURATION_BUCKETS,
+                                labels)
+                        .observeNanos(nanos);
+            } else {
+                count("failures", "Total number of snapshot " + direction + " failures");
+            }
+        }
+
+        private void inFlight(int delta) {
+            registry.gauge(
+                            "etcd_network_snapshot_" + direction + "_inflights_total",
+                            "Total number of inflight snapshot " + direction + "s",
+                            labels)
+                    .add(delta);
+        }
+
+        private void count(String outcome, String help) {
+            registry.counter("etcd_network_snapshot_" + direction + "_" + outcome, help, labels)
+                    .increment();
+        }
+    }
+}

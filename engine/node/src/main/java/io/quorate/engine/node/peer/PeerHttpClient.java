@@ -1,0 +1,138 @@
+package io.quorate.engine.node.peer;
+
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.client.HttpClient;
+import io.quorate.api.http.client.Request;
+import io.quorate.api.http.client.Response;
+import io.quorate.api.http.client.TlsLayer;
+import io.quorate.engine.state.model.Member;
+
+import java.io.IOException;
+import java.net.MalformedURLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+import javax.net.ssl.SSLSocketFactory;
+
+/**
+ * Sends HTTP requests to the peer URLs of other members over pooled connections. All requests
+ * block, and an interrupt aborts them. Thread-safe.
+ */
+public final class PeerHttpClient implements AutoCloseable {
+    /** Connections to one peer URL, at most. */
+    public static final int MAX_CONNECTIONS = 32;
+
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
+
+    /** Members request no keys from each other, so all responses are short. */
+    private static final int MAX_RESPONSE_BYTES = 1 << 20;
+
+    private final Duration timeout;
+    private final TlsLayer tls;
+    private HttpClient client;
+    private boolean closed;
+
+    /** By member ID, the peer URL to try first, where it is not the member's first. */
+    private final Map<Long, String> preferredUrls = new ConcurrentHashMap<>();
+
+    /**
+     * @param timeout for a request to one URL, including the wait for a connection
+     * @param sslSocketFactory for URLs with TLS; empty to use the system's trust store
+     */
+    public PeerHttpClient(Duration timeout, Optional<SSLSocketFactory> sslSocketFactory) {
+        this.timeout = timeout;
+        this.tls = sslSocketFactory.map(TlsLayer::of).orElse(TlsLayer.DEFAULT);
+    }
+
+    /** A response with a status other than 200. */
+    public static final class HttpStatusException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        private final int status;
+        private final String body;
+
+        HttpStatusException(int status, String body) {
+            super("the member answered " + status + ": " + body);
+            this.status = status;
+            this.body = body;
+        }
+
+        /** Returns the status code. */
+        public int status() {
+            return status;
+        }
+
+        /** What it says, without white space around it. */
+        public String body() {
+            return body;
+        }
+    }
+
+    /** Creates a request with the default timeout; the path begins with a slash. */
+    public Request request(String method, String path) {
+        return Request.of(method, path, timeout);
+    }
+
+    /**
+     * Sends a request to one peer URL and returns the response body.
+     *
+     * @throws HttpStatusException for any status but 200
+     * @throws IOException if there is no response, or the URL is invalid
+     */
+    public byte[] send(String url, Request request) throws IOException {
+        MemberUrl origin;
+        try {
+            origin = MemberUrl.parse(url);
+        } catch (InvalidValueException e) {
+            throw new MalformedURLException(e.getMessage());
+        }
+        Response response = client().send(origin, request.withMaxResponseBytes(MAX_RESPONSE_BYTES));
+        if (response.status() != 200) {
+            throw new HttpStatusException(response.status(), response.text().strip());
+        }
+        return response.body();
+    }
+
+    /**
+     * Tries the peer URLs of a member until one responds, beginning with the one that last did.
+     *
+     * @throws HttpStatusException for any status but 200
+     * @throws IOException if no URL responds
+     */
+    public byte[] send(Member member, Request request) throws IOException {
+        List<String> urls = new ArrayList<>(member.peerUrls());
+        String preferred = preferredUrls.get(member.id());
+        if (urls.remove(preferred)) urls.addFirst(preferred);
+        IOException last = new IOException("the member has no peer URL");
+        for (int i = 0; i < urls.size() && !Thread.currentThread().isInterrupted(); i++) {
+            if (i > 0) preferredUrls.put(member.id(), urls.get(i));
+            try {
+                return send(urls.get(i), request);
+            } catch (HttpStatusException e) {
+                throw e;
+            } catch (IOException e) {
+                last = e;
+            }
+        }
+        throw last;
+    }
+
+    /** Created on first use, so that a member without peers does not load the HTTP library. */
+    private synchronized HttpClient client() throws IOException {
+        if (closed) throw new IOException("this member is stopping");
+        if (client == null) client = new HttpClient(tls, CONNECT_TIMEOUT, MAX_CONNECTIONS);
+        return client;
+    }
+
+    /** Closes all connections; requests in flight and later requests fail. */
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (client != null) client.close();
+    }
+}

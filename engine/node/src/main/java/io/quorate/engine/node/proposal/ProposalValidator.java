@@ -1,0 +1,206 @@
+package io.quorate.engine.node.proposal;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.engine.node.codec.CommandCodec;
+import io.quorate.engine.node.codec.EntryDecoder;
+import io.quorate.engine.node.codec.MembershipChangeCodec;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.command.AuthCommand;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.RequestValidator;
+import io.quorate.engine.state.model.DowngradeInfo;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.v2store.V2Command;
+import io.quorate.engine.v2store.V2Path;
+import io.quorate.engine.v2store.V2Store;
+import io.quorate.spi.storage.StorageException;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Validates the content of a proposal before it reaches the Raft log. Thread-safe.
+ *
+ * <p>A proposal enters Raft in two places, and both call this class: {@link Proposer} for all APIs
+ * and background tasks of this member, and {@code PeerManager} for proposals that other members
+ * forward. The rules do not depend on a member's flags, so a leader accepts whatever its followers
+ * accept.
+ *
+ * <p>The rules are not evaluated again when an entry is applied. Some members may have stored the
+ * effect of an entry that an earlier release accepted, so the others must apply it too.
+ */
+public final class ProposalValidator {
+    /**
+     * Names are keys of the state store. This is the key size limit of bbolt, and the smallest one
+     * that a storage plugin may have.
+     */
+    private static final int MAX_NAME_BYTES = 32 << 10;
+
+    private ProposalValidator() {}
+
+    /**
+     * Validates a command. The switches have no default, so a new command needs a rule to compile.
+     *
+     * @throws EtcdException if the command must not be proposed
+     */
+    static void validate(Command command) {
+        switch (command) {
+            case Command.Put put -> RequestValidator.check(put);
+            case Command.DeleteRange delete -> RequestValidator.check(delete);
+            case Command.Txn txn -> {
+                checkNesting(txn, 1);
+                // --max-txn-ops may differ between members; the KV service enforces it.
+                RequestValidator.check(txn, Integer.MAX_VALUE);
+            }
+            case Command.MemberAdd(Member member) -> {
+                if (MembershipChangeCodec.isReservedId(member.id())) {
+                    throw EtcdError.RESERVED_MEMBER_ID.exception();
+                }
+                checkPeerUrls(member.peerUrls());
+            }
+            case Command.MemberUpdate update -> checkPeerUrls(update.peerUrls());
+            case Command.ClusterVersion(String version) -> RequestValidator.checkVersion(version);
+            case Command.Downgrade(DowngradeInfo info) -> {
+                if (info.enabled()) RequestValidator.checkVersion(info.targetVersion());
+            }
+            case Command.V2Write(V2Command change) -> validate(change);
+            case AuthCommand auth -> validate(auth);
+            // Any field value is safe here: applying the command accepts or rejects it.
+            case Command.Compact _,
+                    Command.LeaseGrant _,
+                    Command.LeaseRevoke _,
+                    Command.LeaseCheckpoint _,
+                    Command.MemberRemove _,
+                    Command.MemberPromote _,
+                    Command.MemberAttributes _,
+                    Command.RaiseAlarm _,
+                    Command.ClearAlarm _ -> {}
+        }
+    }
+
+    /**
+     * Validates a proposal that another member forwarded.
+     *
+     * @return the reason to drop it; empty if it is valid
+     */
+    public static Optional<String> rejection(Entry forwarded, StateMachine state) {
+        try {
+            if (forwarded.type() != EntryType.NORMAL) {
+                validate(MembershipChangeCodec.decode(forwarded));
+            } else if (forwarded.data().length > 0) {
+                CommandCodec.Request request = EntryDecoder.parse(forwarded.data(), state);
+                if (request.hasEffect()) validate(request.command());
+            }
+            return Optional.empty();
+        } catch (InvalidProtocolBufferException
+                | IllegalArgumentException
+                | StorageException.CorruptionException
+                | EtcdException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static void validate(AuthCommand command) {
+        switch (command) {
+            case AuthCommand.UserAdd add -> checkName(add.name());
+            case AuthCommand.RoleAdd add -> checkName(add.name());
+            // These store no new name, and must work on long names that are already stored.
+            case AuthCommand.Enable _,
+                    AuthCommand.Disable _,
+                    AuthCommand.Status _,
+                    AuthCommand.Authenticate _,
+                    AuthCommand.UserDelete _,
+                    AuthCommand.UserChangePassword _,
+                    AuthCommand.UserGrantRole _,
+                    AuthCommand.UserRevokeRole _,
+                    AuthCommand.UserGet _,
+                    AuthCommand.UserList _,
+                    AuthCommand.RoleDelete _,
+                    AuthCommand.RoleGrantPermission _,
+                    AuthCommand.RoleRevokePermission _,
+                    AuthCommand.RoleGet _,
+                    AuthCommand.RoleList _ -> {}
+        }
+    }
+
+    private static void validate(V2Command command) {
+        switch (command) {
+            case V2Command.Set set -> {
+                checkNewPath(set.path());
+                checkUnicode(set.path(), set.value());
+            }
+            case V2Command.Create create -> {
+                checkNewPath(create.path());
+                checkUnicode(create.path(), create.value());
+            }
+            case V2Command.Update update -> checkUnicode(update.path(), update.value());
+            case V2Command.CompareAndSwap swap ->
+                    checkUnicode(swap.path(), swap.value(), swap.precondition().value());
+            case V2Command.Delete delete -> checkUnicode(delete.path());
+            case V2Command.CompareAndDelete delete ->
+                    checkUnicode(delete.path(), delete.precondition().value());
+            case V2Command.Expire _ -> {}
+        }
+    }
+
+    /** Rejects a transaction that the other members could not decode from the log. */
+    private static void checkNesting(Command.Txn txn, int depth) {
+        if (depth > CommandCodec.MAX_TXN_DEPTH) throw EtcdError.TOO_MANY_OPS.exception();
+        for (Command.Op op : txn.success()) {
+            if (op instanceof Command.TxnOp(Command.Txn nested)) checkNesting(nested, depth + 1);
+        }
+        for (Command.Op op : txn.failure()) {
+            if (op instanceof Command.TxnOp(Command.Txn nested)) checkNesting(nested, depth + 1);
+        }
+    }
+
+    private static void checkPeerUrls(List<String> urls) {
+        urls.forEach(ProposalValidator::checkUnicode);
+        try {
+            RequestValidator.peerUrls(urls);
+        } catch (InvalidValueException e) {
+            throw EtcdError.BAD_MEMBER_URLS.exception();
+        }
+    }
+
+    private static void checkName(String name) {
+        if (name.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES) {
+            throw EtcdError.NAME_TOO_LONG.exception();
+        }
+    }
+
+    private static void checkNewPath(String path) {
+        int start = V2Store.KEYS_ROOT.length();
+        int segments = 0;
+        for (int slash = path.indexOf('/', start);
+                slash >= 0;
+                slash = path.indexOf('/', slash + 1)) {
+            segments++;
+        }
+        if (path.length() - start > V2Path.MAX_KEY_CHARS || segments > V2Path.MAX_KEY_SEGMENTS) {
+            throw EtcdError.PATH_TOO_LONG.exception();
+        }
+    }
+
+    /**
+     * Rejects unpaired surrogates, which JSON escapes can produce. The proposer would apply the
+     * original string, and the other members its lossy UTF-8 encoding.
+     */
+    private static void checkUnicode(String... strings) {
+        for (String string : strings) {
+            for (int i = 0; i < string.length(); i++) {
+                if (!Character.isSurrogate(string.charAt(i))) continue;
+                if (!Character.isSupplementaryCodePoint(string.codePointAt(i++))) {
+                    throw EtcdError.UNPAIRED_SURROGATE.exception();
+                }
+            }
+        }
+    }
+}

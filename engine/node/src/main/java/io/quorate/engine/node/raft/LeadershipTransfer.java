@@ -1,0 +1,113 @@
+package io.quorate.engine.node.raft;
+
+import static java.lang.System.Logger.Level.INFO;
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.membership.ReconfigValidator;
+import io.quorate.engine.state.model.EtcdError;
+
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
+
+/** How a leader makes another member the leader: because it is asked to, or because it stops. */
+public final class LeadershipTransfer {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
+    private final long memberId;
+    private final Duration timeout;
+    private final ReconfigValidator members;
+    private final RaftLoop raft;
+    private final RaftInbox inbox;
+    private final LongSupplier nanoTime;
+
+    public LeadershipTransfer(
+            long memberId,
+            Duration timeout,
+            ReconfigValidator members,
+            RaftLoop raft,
+            RaftInbox inbox,
+            LongSupplier nanoTime) {
+        this.memberId = memberId;
+        this.timeout = timeout;
+        this.members = members;
+        this.raft = raft;
+        this.inbox = inbox;
+        this.nanoTime = nanoTime;
+    }
+
+    /** As {@link Node#moveLeader}. */
+    public CompletableFuture<Void> transferTo(long target) {
+        if (!isLeader()) {
+            return CompletableFuture.failedFuture(EtcdError.NOT_LEADER.exception());
+        }
+        if (!members.isVoter(target)) {
+            return CompletableFuture.failedFuture(EtcdError.BAD_LEADER_TRANSFEREE.exception());
+        }
+        String self = Long.toHexString(memberId);
+        String transferee = Long.toHexString(target);
+        LOG.log(
+                INFO,
+                "leadership transfer starting",
+                LogFields.of(
+                        "local-member-id",
+                        self,
+                        "current-leader-member-id",
+                        self,
+                        "transferee-member-id",
+                        transferee));
+        var transfer =
+                new PendingLeaderTransfer(
+                        target,
+                        nanoTime.getAsLong() + timeout.toNanos(),
+                        new CompletableFuture<>());
+        inbox.transfer(transfer);
+        return transfer.future()
+                .thenRun(() ->
+                        LOG.log(
+                                INFO,
+                                "leadership transfer finished",
+                                LogFields.of(
+                                        "local-member-id",
+                                        self,
+                                        "old-leader-member-id",
+                                        self,
+                                        "new-leader-member-id",
+                                        transferee)));
+    }
+
+    /**
+     * A leader that stops in order names its heir, so that the others need not wait for an election
+     * time-out (RA-07).
+     */
+    public void transferOnShutdown() {
+        OptionalLong transferee = members.longestConnectedVoter();
+        if (!isLeader() || members.isOnlyVoter() || transferee.isEmpty()) {
+            return;
+        }
+        try {
+            transferTo(transferee.getAsLong()).get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            LOG.log(
+                    WARNING,
+                    "leadership transfer failed",
+                    LogFields.of(
+                            "local-member-id",
+                            Long.toHexString(memberId),
+                            "error",
+                            String.valueOf(e)));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private boolean isLeader() {
+        return raft.view().leader() == memberId;
+    }
+}

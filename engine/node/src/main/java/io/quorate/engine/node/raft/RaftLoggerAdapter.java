@@ -1,0 +1,32 @@
+package io.quorate.engine.node.raft;
+
+import static java.lang.System.Logger.Level.DEBUG;
+import static java.lang.System.Logger.Level.ERROR;
+import static java.lang.System.Logger.Level.INFO;
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.engine.raft.RaftLogger;
+
+/** What the raft core tells, as lines of the log under its own name. */
+public final class RaftLoggerAdapter implements RaftLogger {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.raft");
+
+    @Override
+    public boolean isEnabled(Level level) {
+        return LOG.isLoggable(toSystemLevel(level));
+    }
+
+    @Override
+    public void log(Level level, String message) {
+        LOG.log(toSystemLevel(level), message);
+    }
+
+    private static System.Logger.Level toSystemLevel(Level level) {
+        return switch (level) {
+            case DEBUG -> DEBUG;
+            case INFO -> INFO;
+            case WARN -> WARNING;
+            case ERROR -> ERROR;
+        };
+    }
+}

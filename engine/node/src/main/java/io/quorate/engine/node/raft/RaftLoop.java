@@ -1,0 +1,663 @@
+package io.quorate.engine.node.raft;
+
+import static java.lang.System.Logger.Level.INFO;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.codec.MembershipChangeCodec;
+import io.quorate.engine.node.metrics.NodeMetrics;
+import io.quorate.engine.node.runtime.EventLoop;
+import io.quorate.engine.node.runtime.Mailbox;
+import io.quorate.engine.node.snapshot.OutgoingSnapshots;
+import io.quorate.engine.node.snapshot.ReceivedSnapshot;
+import io.quorate.engine.node.storage.DiskSpaceMonitor;
+import io.quorate.engine.node.storage.LogWriteQueue;
+import io.quorate.engine.node.storage.RaftLogStorage;
+import io.quorate.engine.raft.ProposalDroppedException;
+import io.quorate.engine.raft.RaftRole;
+import io.quorate.engine.raft.RaftStatus;
+import io.quorate.engine.raft.RawNode;
+import io.quorate.engine.raft.Ready;
+import io.quorate.engine.raft.SoftState;
+import io.quorate.engine.raft.confchange.ConfChange;
+import io.quorate.engine.raft.protocol.ConfState;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.raft.protocol.HardState;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.spi.storage.LogPosition;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+
+/**
+ * The raft loop; "the raft thread" is the thread that takes its turn. It alone touches the {@link
+ * RawNode} and writes to the log, and it waits for nothing but its mailbox: a write to the log
+ * comes back as an event when it is durable, and so does an apply. One turn:
+ *
+ * <pre>
+ * take all events -> step them into raft
+ *                 -> propose what waits, if no write of entries is under way
+ *                 -> take raft's Ready: entries and hard state to the log as one unit,
+ *                                       committed entries to the apply thread,
+ *                                       messages to the peers
+ * </pre>
+ *
+ * While one write of entries is under way no further proposal is made: those that come meanwhile
+ * become the next unit, together. That is the group commit; all else goes on during the write.
+ */
+public final class RaftLoop implements EventLoop {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
+    /** Payload of one unit, beyond a first entry of any size. */
+    private static final long MAX_BATCH_BYTES = 8 << 20;
+
+    private final Mailbox<RaftEvent> mailbox;
+    private final Deque<RaftEvent> events = new ArrayDeque<>();
+    private final AtomicBoolean tickPosted = new AtomicBoolean();
+    private final long memberId;
+    private final RawNode raft;
+    private final RaftLogStorage storage;
+    private final ReadIndexQueue reads;
+    private final PendingProposals proposals;
+    private final NodeMetrics metrics;
+    private final PeerSender peers;
+    private final HeartbeatDelayDetector heartbeatDetector;
+    private final LongSupplier nanoTime;
+    private final Callbacks callbacks;
+    private final LogCompactor compactor;
+    private final Deque<PendingProposal> waiting = new ArrayDeque<>();
+    private final List<PendingLeaderTransfer> transfers = new ArrayList<>();
+    private final ForwardedProposalBuffer forwarded;
+    private final ProposalRetries retries;
+    private final LogWriteQueue writes;
+    private final long startCommit;
+    private final OutgoingSnapshots snapshots;
+    private final SnapshotApplier snapshotApplier;
+    private int snapshotsInFlight;
+    private boolean proposalsPaused;
+    // Whether the read-index round in flight was started while no leader was reachable.
+    private boolean readUnsent;
+    private boolean mayCampaign = true;
+    private long announcedTerm;
+    private boolean stopping;
+    // Of those that this member has known in its life, 0 before the first.
+    private long lastLeader;
+    private volatile OptionalLong leaderChangedAt = OptionalLong.empty();
+    private LogPosition applied;
+    private volatile View view;
+
+    /**
+     * @param mailbox where events come from
+     * @param raft new, with nothing taken from it
+     * @param conf membership that raft starts with
+     * @param applied position of the state
+     * @param disk hears when it is full for the log
+     * @param compactor of the log behind checkpoints
+     */
+    public RaftLoop(
+            Mailbox<RaftEvent> mailbox,
+            long memberId,
+            RawNode raft,
+            ConfState conf,
+            LogPosition applied,
+            RaftLogStorage storage,
+            DiskSpaceMonitor disk,
+            LogCompactor compactor,
+            ReadIndexQueue reads,
+            PendingProposals proposals,
+            ForwardedProposalBuffer forwarded,
+            ProposalRetries retries,
+            NodeMetrics metrics,
+            OutgoingSnapshots snapshots,
+            PeerSender peers,
+            HeartbeatDelayDetector heartbeatDetector,
+            LongSupplier nanoTime,
+            Callbacks callbacks) {
+        this.mailbox = mailbox;
+        this.memberId = memberId;
+        this.raft = raft;
+        this.applied = applied;
+        this.storage = storage;
+        this.writes =
+                new LogWriteQueue(
+                        storage, disk, () -> mailbox.post(RaftEvent.Signal.WRITE_COMPLETED));
+        this.snapshotApplier = new SnapshotApplier(storage, disk, writes, callbacks::install);
+        this.compactor = compactor;
+        this.reads = reads;
+        this.proposals = proposals;
+        this.forwarded = forwarded;
+        this.retries = retries;
+        this.metrics = metrics;
+        this.snapshots = snapshots;
+        this.peers = peers;
+        this.heartbeatDetector = heartbeatDetector;
+        this.nanoTime = nanoTime;
+        this.callbacks = callbacks;
+        HardState start = raft.status().hardState();
+        this.startCommit = start.commit();
+        this.view = new View(0, false, start.term(), start.commit(), conf);
+        campaignIfSoleVoter();
+    }
+
+    /** What the raft thread calls outside of itself. */
+    public interface Callbacks {
+        /** Committed entries, durable here. */
+        void apply(List<Entry> entries, List<Message> responses);
+
+        /** Index up to which the state is seen, which may be further than raft has heard. */
+        long appliedIndex();
+
+        /** A snapshot to put in the place of the state, after all entries given to apply. */
+        void install(ReceivedSnapshot snapshot);
+
+        /** This member leads, and has applied all that earlier leaders committed. */
+        void onLeaderReady(long term);
+
+        /** This member led, and does not any more. */
+        void onLeadershipLost();
+
+        /** Membership changes were applied. */
+        void onMembershipChanged();
+
+        /** Why a proposal with this deadline may have got no answer. */
+        EtcdError timeoutError(long deadline);
+
+        /** The loop ended by this error. */
+        void onFailure(Throwable cause);
+    }
+
+    /**
+     * What other threads see of raft.
+     *
+     * @param leader 0 for none
+     * @param isLeader whether this member is it
+     */
+    public record View(long leader, boolean isLeader, long term, long commit, ConfState conf) {}
+
+    public View view() {
+        return view;
+    }
+
+    /** When this member last heard of another leader than before, by the monotonic clock. */
+    public OptionalLong leaderChangedAt() {
+        return leaderChangedAt;
+    }
+
+    /** Any thread. */
+    public void post(RaftEvent event) {
+        mailbox.post(event);
+    }
+
+    /** Any thread. Ticks that come while the loop has not taken the last one are dropped. */
+    public void tick() {
+        if (tickPosted.compareAndSet(false, true)) {
+            mailbox.post(RaftEvent.Signal.TICK);
+        }
+    }
+
+    /** Any thread. Makes so many ticks pass at once, if no leader is known. */
+    public void advanceTicks(int ticks) {
+        mailbox.post(new RaftEvent.AdvanceTicks(ticks));
+    }
+
+    @Override
+    public boolean hasWork() {
+        return !mailbox.isEmpty();
+    }
+
+    /** To put a snapshot in place is to wait for the log, whose own thread brings work too. */
+    @Override
+    public boolean canRunInline() {
+        return snapshotApplier.isIdle();
+    }
+
+    @Override
+    public void setWakeup(Runnable waker) {
+        mailbox.setWakeup(waker);
+    }
+
+    @Override
+    public boolean runOnce() {
+        try {
+            mailbox.drainTo(events);
+            for (RaftEvent event = events.poll(); event != null; event = events.poll()) {
+                handle(event);
+            }
+            advanceRaft();
+            peers.flush();
+            if (!stopping) {
+                return true;
+            }
+            // The log may still be as it was before a snapshot, which the next start looks at.
+            if (!snapshotApplier.ownsLog()) {
+                storage.saveCommit();
+            }
+        } catch (Throwable t) {
+            callbacks.onFailure(t);
+        }
+        failPendingRequests();
+        return false;
+    }
+
+    /**
+     * The member counts as stopped by now, so that a thread that posts a read later sees that
+     * itself.
+     */
+    private void failPendingRequests() {
+        mailbox.drainTo(events);
+        for (RaftEvent event : events) {
+            if (event instanceof RaftEvent.Read(ReadIndexQueue.Waiter waiter)) {
+                reads.add(waiter);
+            } else if (event instanceof RaftEvent.GetStatus(var future)) {
+                future.completeExceptionally(EtcdError.STOPPED.exception());
+            } else if (event instanceof RaftEvent.TransferLeader(PendingLeaderTransfer transfer)) {
+                transfers.add(transfer);
+            } else if (event instanceof RaftEvent.SnapshotReceived(ReceivedSnapshot snapshot)) {
+                snapshot.fail(EtcdError.STOPPED.exception());
+            }
+        }
+        snapshotApplier.close();
+        snapshots.close();
+        transfers.forEach(PendingLeaderTransfer::abort);
+        reads.close();
+    }
+
+    private void handle(RaftEvent event) throws ProposalDroppedException {
+        switch (event) {
+            case RaftEvent.Propose(PendingProposal proposal) -> waiting.add(proposal);
+            case RaftEvent.Read(ReadIndexQueue.Waiter waiter) -> reads.add(waiter);
+            case RaftEvent.Step(List<Message> messages) -> messages.forEach(this::stepPeer);
+            case RaftEvent.SnapshotReceived(ReceivedSnapshot snapshot) ->
+                    snapshotReceived(snapshot);
+            case RaftEvent.SnapshotInstalled(LogPosition position) -> snapshotInstalled(position);
+            case RaftEvent.SnapshotSent(long to, boolean received) -> {
+                snapshotsInFlight--;
+                raft.reportSnapshot(to, received);
+            }
+            case RaftEvent.Unreachable(long peer) -> raft.reportUnreachable(peer);
+            case RaftEvent.TransferLeader(PendingLeaderTransfer transfer) -> transfer(transfer);
+            case RaftEvent.AdvanceTicks(int ticks) -> handleAdvanceTicks(ticks);
+            case RaftEvent.GetStatus(var future) -> future.complete(raft.status());
+            case RaftEvent.EntriesApplied report -> entriesApplied(report);
+            // A member that gets a snapshot goes on with the entries behind it. While one is put in
+            // place here, the state is ahead of the log.
+            case RaftEvent.Checkpointed(LogPosition position) -> {
+                if (snapshotsInFlight == 0 && !snapshotApplier.ownsLog()) {
+                    compactor.compact(storage, position, writes.isDiskFull());
+                }
+            }
+            case RaftEvent.Signal.TICK -> handleTick();
+            // Looked for after each event anyway; the signal only wakes the loop.
+            case RaftEvent.Signal.WRITE_COMPLETED -> {}
+            case RaftEvent.Signal.STOP -> stopping = true;
+        }
+    }
+
+    private void stepPeer(Message message) {
+        if (!step(message)) {
+            forwarded.add(message);
+        }
+    }
+
+    /** False for a proposal that raft has dropped. */
+    private boolean step(Message message) {
+        // Entries would pile up in the heap. The leader finds out what is missing when there is
+        // space; its heartbeats keep it known.
+        boolean carriesEntries =
+                message.type() == MessageType.PROP || message.type() == MessageType.APP;
+        if (carriesEntries && writes.isDiskFull()) {
+            return true;
+        }
+        try {
+            raft.step(message);
+            return true;
+        } catch (ProposalDroppedException e) {
+            return false;
+        }
+    }
+
+    private void handleTick() {
+        tickPosted.set(false);
+        raft.tick();
+        long now = nanoTime.getAsLong();
+        proposals.expire(now, callbacks::timeoutError);
+        proposals.expireTermsBefore(applied.term());
+        waiting.addAll(retries.tick(applied.term()));
+        waiting.removeIf(proposal -> !proposals.isPending(proposal));
+        forwarded.tick();
+        // A transfer that fails ends without a change of leader.
+        if (view.isLeader) {
+            forwarded.retry(this::step);
+        }
+        snapshots.tick();
+        reads.tick(raft, now);
+        transfers.removeIf(transfer -> transfer.failIfExpired(now));
+        proposalsPaused = false;
+        writes.tick();
+        if (writes.isDiskFull() && view.isLeader) {
+            transferLeadershipOnFullDisk();
+        }
+        snapshotApplier.tick().ifPresent(this::snapshotInstalled);
+    }
+
+    /**
+     * A leader whose disk is full applies nothing any more, while the others may well go on: then
+     * one of them is to lead. Without a majority of others nothing can be written anyway, and a
+     * leader that stays confirms reads. A member without the last entry may have a full disk too:
+     * then its vote would wait for space, and nobody would be elected.
+     */
+    private void transferLeadershipOnFullDisk() {
+        RaftStatus status = raft.status();
+        List<Long> candidates =
+                status.progress().entrySet().stream()
+                        .filter(member -> member.getKey() != memberId)
+                        .filter(member ->
+                                member.getValue().recentActive() && !member.getValue().learner())
+                        .filter(member -> member.getValue().match() >= writes.lastIndex())
+                        .sorted(Comparator.comparing(member -> member.getValue().match()))
+                        .map(Map.Entry::getKey)
+                        .toList();
+        boolean majority = candidates.size() > status.conf().voters().size() / 2;
+        if (majority && status.leadTransferee() == 0) {
+            raft.transferLeader(candidates.getLast());
+        }
+    }
+
+    /** Stops as soon as a leader is known: its silence is counted from then on. */
+    private void handleAdvanceTicks(int ticks) {
+        for (int i = 0; i < ticks && view.leader == 0; i++) {
+            raft.tick();
+        }
+    }
+
+    private void entriesApplied(RaftEvent.EntriesApplied report) throws ProposalDroppedException {
+        // Raft takes the membership of a snapshot at once; what was on its way then is in it.
+        if (report.position().index() > snapshotApplier.index()) {
+            report.changes().forEach(this::changeConf);
+        }
+        if (!report.changes().isEmpty()) {
+            callbacks.onMembershipChanged();
+        }
+        for (Message response : report.responses()) {
+            raft.step(response);
+        }
+        applied = report.position();
+        storage.applied(applied.index());
+        // A restart must not fall back to the previous configuration: its majority may include a
+        // member that has just been removed and is about to exit.
+        if (!report.changes().isEmpty() && !snapshotApplier.ownsLog()) {
+            storage.saveCommit();
+        }
+        reads.applied(applied.index());
+        campaignIfSoleVoter();
+        // The first entry of its own term tells a leader that it has all earlier ones.
+        if (view.isLeader && announcedTerm != view.term && applied.term() == view.term) {
+            announcedTerm = view.term;
+            callbacks.onLeaderReady(view.term);
+        }
+    }
+
+    private void changeConf(ConfChange change) {
+        ConfState conf = raft.applyConfChange(change);
+        view = new View(view.leader, view.isLeader, view.term, view.commit, conf);
+    }
+
+    /** Nobody else can be elected, so there is nothing to wait for once the membership is known. */
+    private void campaignIfSoleVoter() {
+        boolean soleVoter = view.conf.voters().equals(List.of(memberId));
+        if (mayCampaign && soleVoter && applied.index() >= startCommit) {
+            mayCampaign = false;
+            raft.campaign();
+        }
+    }
+
+    private void transfer(PendingLeaderTransfer transfer) {
+        if (!transfer.completeIfLeader(view.leader)) {
+            transfers.add(transfer);
+            raft.transferLeader(transfer.target());
+        }
+    }
+
+    private void advanceRaft() throws ProposalDroppedException {
+        boolean again;
+        do {
+            propose();
+            startRead();
+            while (raft.hasReady()) {
+                handleReady(raft.ready());
+            }
+            again = finishWrites();
+            // A round that was just confirmed leaves the place to reads that came meanwhile.
+        } while (again || reads.canStart() || mayResendRead());
+    }
+
+    private void startRead() {
+        if (reads.canStart()) {
+            readUnsent = !canReachLeader();
+            reads.start(raft);
+        } else if (mayResendRead()) {
+            readUnsent = false;
+            reads.resend(raft);
+        }
+    }
+
+    private boolean mayResendRead() {
+        return readUnsent && canReachLeader();
+    }
+
+    /**
+     * Tests whether a request sent now can reach the leader. The two directions between members
+     * connect independently, so a follower can know a leader to which it has no connection yet. The
+     * transport would drop a proposal, and its caller would wait for the request timeout.
+     */
+    private boolean canReachLeader() {
+        return view.isLeader || view.leader != 0 && peers.isConnected(view.leader);
+    }
+
+    private void propose() {
+        // The leader elsewhere needs no space here.
+        boolean writing = writes.hasPendingEntries() && (view.isLeader || !writes.isDiskFull());
+        if (waiting.isEmpty() || writing || proposalsPaused || !canReachLeader()) {
+            return;
+        }
+        List<Entry> entries = new ArrayList<>(waiting.size());
+        List<PendingProposal> batch = new ArrayList<>(waiting.size());
+        long bytes = 0;
+        while (!waiting.isEmpty() && (bytes < MAX_BATCH_BYTES || batch.isEmpty())) {
+            PendingProposal proposal = waiting.poll();
+            // One that timed out while it waited is better not made at all.
+            if (!proposals.isPending(proposal)) {
+                continue;
+            }
+            if (proposal.term() != 0 && !raft.isLeaderOf(proposal.term())) {
+                proposals.fail(proposal, EtcdError.NOT_LEADER);
+            } else {
+                batch.add(proposal);
+                EntryType type =
+                        MembershipChangeCodec.isMembershipChange(proposal.command())
+                                ? EntryType.CONF_CHANGE
+                                : EntryType.NORMAL;
+                entries.add(new Entry(0, 0, type, proposal.data()));
+                bytes += proposal.data().length;
+            }
+        }
+        if (entries.isEmpty()) {
+            return;
+        }
+        try {
+            raft.propose(entries);
+        } catch (ProposalDroppedException e) {
+            // Nothing of it is in the log; it is tried again at the next tick.
+            batch.reversed().forEach(waiting::addFirst);
+            proposalsPaused = true;
+            return;
+        }
+        for (PendingProposal proposal : batch) {
+            if (proposal.idempotent()) retries.submitted(proposal, view.term, !view.isLeader);
+        }
+    }
+
+    private void handleReady(Ready ready) {
+        if (ready.softState() != null) {
+            leaderChanged(ready.softState());
+        }
+        if (ready.hardState() != null) {
+            HardState hard = ready.hardState();
+            view = new View(view.leader, view.isLeader, hard.term(), hard.commit(), view.conf);
+        }
+        for (var read : ready.readStates()) {
+            reads.confirm(read, callbacks.appliedIndex(), nanoTime.getAsLong());
+        }
+        List<Message> requests = voteRequests(ready);
+        for (Message message : ready.messages()) {
+            if (message.to() == RawNode.APPEND_THREAD) {
+                write(requests.isEmpty() ? message : withVoteRequests(message, requests));
+            } else if (message.type() == MessageType.VOTE) {
+                continue;
+            } else if (message.to() == RawNode.APPLY_THREAD) {
+                callbacks.apply(message.entries(), message.responses());
+            } else if (message.type() == MessageType.SNAP) {
+                snapshotsInFlight++;
+                peers.sendSnapshot(message, snapshots.removeView(message.snapshot().index()));
+            } else {
+                if (message.type() == MessageType.HEARTBEAT) {
+                    heartbeatDetector.sent(message.to(), nanoTime.getAsLong());
+                }
+                peers.send(message);
+            }
+        }
+    }
+
+    /**
+     * Requests for votes leave when the term and the own vote that come with them are durable. Raft
+     * lets them go at once; but a candidate that others elect meanwhile, and that crashes and
+     * forgets its term, could be elected in that term once more, with another log (§5.2).
+     */
+    private static List<Message> voteRequests(Ready ready) {
+        List<Message> requests = List.of();
+        for (Message message : ready.messages()) {
+            if (message.type() == MessageType.VOTE) {
+                requests = requests.isEmpty() ? new ArrayList<>() : requests;
+                requests.add(message);
+            }
+        }
+        boolean persisted =
+                requests.isEmpty()
+                        || ready.messages().stream()
+                                .anyMatch(message -> message.to() == RawNode.APPEND_THREAD);
+        if (!persisted) {
+            throw new IllegalStateException("raft asks for votes in a term that it does not keep");
+        }
+        return requests;
+    }
+
+    private static Message withVoteRequests(Message write, List<Message> requests) {
+        List<Message> responses = new ArrayList<>(write.responses());
+        responses.addAll(requests);
+        return write.withResponses(responses);
+    }
+
+    private void leaderChanged(SoftState soft) {
+        boolean leading = soft.role() == RaftRole.LEADER;
+        if (soft.leader() != 0 && soft.leader() != view.leader) {
+            metrics.leaderChanges.increment();
+            heartbeatDetector.reset();
+            proposalsPaused = false;
+            if (lastLeader != 0 && lastLeader != soft.leader()) {
+                reads.leaderChanged();
+            }
+            lastLeader = soft.leader();
+            forwarded.retry(this::step);
+            transfers.removeIf(transfer -> transfer.completeIfLeader(soft.leader()));
+            leaderChangedAt = OptionalLong.of(nanoTime.getAsLong());
+        }
+        if (view.isLeader && !leading) {
+            callbacks.onLeadershipLost();
+        }
+        metrics.hasLeader.set(soft.leader() == 0 ? 0 : 1);
+        metrics.isLeader.set(leading ? 1 : 0);
+        view = new View(soft.leader(), leading, view.term, view.commit, view.conf);
+    }
+
+    private void snapshotReceived(ReceivedSnapshot snapshot) throws ProposalDroppedException {
+        if (snapshotApplier.offer(snapshot)) {
+            raft.step(snapshot.message());
+            while (raft.hasReady()) {
+                handleReady(raft.ready());
+            }
+            snapshotApplier.discardIfIgnored();
+        }
+    }
+
+    private void snapshotInstalled(LogPosition position) {
+        if (!snapshotApplier.resetLog(position)) {
+            return;
+        }
+        applied = position;
+        view = new View(view.leader, view.isLeader, view.term, view.commit, raft.status().conf());
+        reads.applied(position.index());
+        callbacks.onMembershipChanged();
+        snapshotApplier.finish().forEach(this::write);
+    }
+
+    private void write(Message message) {
+        if (snapshotApplier.ownsLog()) {
+            snapshotApplier.defer(message);
+        } else if (message.snapshot() != null) {
+            snapshotApplier.accept(message);
+        } else {
+            writes.add(message);
+        }
+    }
+
+    /** Answers raft for the writes that are durable, in order; false when there were none. */
+    private boolean finishWrites() throws ProposalDroppedException {
+        boolean any = false;
+        for (List<Message> responses = writes.pollCompleted();
+                responses != null;
+                responses = writes.pollCompleted()) {
+            for (Message response : responses) {
+                if (response.to() == memberId) {
+                    raft.step(response);
+                } else {
+                    peers.send(response);
+                }
+            }
+            any = true;
+        }
+        snapshotApplier.onWritesCompleted();
+        return any;
+    }
+
+    /** Ends the loop; what is durable stays so. */
+    public void stop() {
+        LOG.log(INFO, "stopping raft", LogFields.of("local-member-id", Long.toHexString(memberId)));
+        mailbox.post(RaftEvent.Signal.STOP);
+    }
+
+    /** Cuts the log behind a checkpoint. */
+    public record LogCompactor(long catchUpEntries, long maxLogBytes) {
+        /**
+         * Lets go of the entries before the durable state (I4), but for those that slow followers
+         * may still want. A log beyond its bound, or on a full disk, keeps none for them.
+         */
+        private void compact(RaftLogStorage storage, LogPosition durable, boolean diskFull) {
+            boolean tooLarge = diskFull || storage.sizeOnDisk() > maxLogBytes;
+            long retained = tooLarge ? 0 : catchUpEntries;
+            long index = durable.index() - retained;
+            if (index >= storage.firstIndex()) {
+                storage.saveCommit();
+                storage.compact(index);
+            }
+        }
+    }
+}

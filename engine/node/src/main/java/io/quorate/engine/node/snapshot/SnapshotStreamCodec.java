@@ -1,0 +1,124 @@
+package io.quorate.engine.node.snapshot;
+
+import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
+
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * A whole state as a stream, the same for all storage plugins: the rows of all keyspaces in order
+ * of keyspace and key, each as
+ *
+ * <pre>
+ * byte   id of the keyspace
+ * int    bytes of the key; the key
+ * int    bytes of the value; the value
+ * </pre>
+ *
+ * and at the end the byte 0 and the number of rows as a long. The stream below vouches for the
+ * bytes (see {@link io.quorate.spi.transport.Transport}).
+ */
+public final class SnapshotStreamCodec {
+    private static final int END = 0;
+    private static final int BUFFER_BYTES = 64 << 10;
+
+    /** No row is larger; a length beyond it is nonsense. */
+    private static final int MAX_FIELD_BYTES = 1 << 30;
+
+    private static final Map<Integer, Keyspace> BY_ID = byId();
+
+    private SnapshotStreamCodec() {}
+
+    private static Map<Integer, Keyspace> byId() {
+        Map<Integer, Keyspace> byId = new HashMap<>();
+        Keyspaces.ALL.forEach(keyspace -> byId.put(keyspace.id(), keyspace));
+        return byId;
+    }
+
+    /** Writes all rows of a view. */
+    public static void write(ReadView view, OutputStream target) throws IOException {
+        DataOutputStream out = new DataOutputStream(new BufferedOutputStream(target, BUFFER_BYTES));
+        long records = 0;
+        for (Keyspace keyspace : Keyspaces.ALL) {
+            try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
+                while (cursor.next()) {
+                    out.writeByte(keyspace.id());
+                    write(out, cursor.key());
+                    write(out, cursor.value());
+                    records++;
+                }
+            }
+        }
+        out.writeByte(END);
+        out.writeLong(records);
+        out.flush();
+    }
+
+    private static void write(DataOutputStream out, byte[] bytes) throws IOException {
+        out.writeInt(bytes.length);
+        out.write(bytes);
+    }
+
+    /**
+     * Feeds all rows of a stream, which is read to its end, to an install.
+     *
+     * @throws IOException for a stream that fails or is no such feed
+     */
+    public static void read(InputStream source, SnapshotInstaller installer) throws IOException {
+        DataInputStream in = new DataInputStream(new BufferedInputStream(source, BUFFER_BYTES));
+        long records = 0;
+        for (int id = in.readUnsignedByte(); id != END; id = in.readUnsignedByte()) {
+            Keyspace keyspace = BY_ID.get(id);
+            if (keyspace == null) {
+                throw new IOException(
+                        "a snapshot with the keyspace "
+                                + id
+                                + ", which release "
+                                + ServerVersion.ETCD
+                                + " does not know; upgrade this member first");
+            }
+            byte[] key = readField(in);
+            put(installer, keyspace, key, readField(in));
+            records++;
+        }
+        long expectedRecords = in.readLong();
+        if (expectedRecords != records || in.read() >= 0) {
+            throw new IOException(
+                    "a snapshot of " + expectedRecords + " rows came with " + records);
+        }
+    }
+
+    private static void put(
+            SnapshotInstaller installer, Keyspace keyspace, byte[] key, byte[] value)
+            throws IOException {
+        try {
+            installer.put(keyspace, key, value);
+        } catch (IllegalArgumentException e) {
+            throw new IOException("a snapshot with a row out of order: " + e.getMessage(), e);
+        }
+    }
+
+    private static byte[] readField(DataInputStream in) throws IOException {
+        int length = in.readInt();
+        if (length < 0 || length > MAX_FIELD_BYTES) {
+            throw new IOException("a field of " + length + " bytes in a snapshot");
+        }
+        byte[] bytes = in.readNBytes(length);
+        if (bytes.length < length) {
+            throw new IOException("a snapshot that ends inside a field");
+        }
+        return bytes;
+    }
+}

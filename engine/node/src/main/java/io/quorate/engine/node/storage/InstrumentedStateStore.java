@@ -1,0 +1,67 @@
+package io.quorate.engine.node.storage;
+
+import io.quorate.api.metrics.Gauge;
+import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.ForwardingStateStore;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StateStore;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * A store that counts the views open on it (ME-20), whatever the backend: a view that nobody closes
+ * keeps the backend from giving space back.
+ */
+public final class InstrumentedStateStore extends ForwardingStateStore {
+    private final Gauge openViews;
+
+    public InstrumentedStateStore(StateStore store, Gauge openViews) {
+        super(store);
+        this.openViews = openViews;
+    }
+
+    @Override
+    public ReadView view() {
+        ReadView view = super.view();
+        openViews.add(1);
+        return new CountedView(view, openViews);
+    }
+
+    /** One view; closing it again does nothing, as the backends have it. */
+    private static final class CountedView implements ReadView {
+        private final ReadView view;
+        private final Gauge openViews;
+        private final AtomicBoolean closed = new AtomicBoolean();
+
+        private CountedView(ReadView view, Gauge openViews) {
+            this.view = view;
+            this.openViews = openViews;
+        }
+
+        @Override
+        public LogPosition applied() {
+            return view.applied();
+        }
+
+        @Override
+        public byte[] get(Keyspace keyspace, byte[] key) {
+            return view.get(keyspace, key);
+        }
+
+        @Override
+        public Cursor cursor(
+                Keyspace keyspace, byte[] from, byte[] toExclusive, boolean descending) {
+            return view.cursor(keyspace, from, toExclusive, descending);
+        }
+
+        @Override
+        public void close() {
+            if (closed.compareAndSet(false, true)) {
+                openViews.add(-1);
+            }
+            view.close();
+        }
+    }
+}

@@ -1,0 +1,367 @@
+package io.quorate.engine.node;
+
+import static io.quorate.engine.node.TestCluster.until;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.node.TestCluster.Replica;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.Member;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+
+@Timeout(120)
+final class ClusterIT {
+    @Test
+    @Tag("CS-01")
+    @Tag("SE-20")
+    @Tag("SE-32")
+    void threeMembersServeReadsAndWritesThroughAnyOfThem() {
+        try (TestCluster cluster = TestCluster.of(3)) {
+            int i = 0;
+            for (Replica writer : cluster.replicas.values()) {
+                TestMember.await(writer.put("key", "value" + i));
+                for (Replica reader : cluster.replicas.values()) {
+                    assertEquals("value" + i, reader.get("key"));
+                }
+                i++;
+            }
+            assertEquals(3, cluster.leader().node.state().members().size());
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    @Test
+    @Tag("RA-04")
+    @Tag("RA-03")
+    @Tag("SE-22")
+    @Tag("T12")
+    void partitionedLeaderServesNeitherReadsNorWrites() {
+        try (TestCluster cluster = TestCluster.of(3)) {
+            Replica oldLeader = cluster.leader();
+            TestMember.await(oldLeader.put("key", "before"));
+            cluster.network.isolate(oldLeader.id());
+            CompletableFuture<Result> lostWrite = oldLeader.put("lost", "x");
+            CompletableFuture<Void> staleRead = oldLeader.node.readBarrier();
+            Replica newLeader = cluster.leaderOtherThan(oldLeader);
+            TestMember.await(newLeader.put("key", "after"));
+            assertFalse(staleRead.isDone() && !staleRead.isCompletedExceptionally());
+            cluster.network.rejoin(oldLeader.id());
+            assertEquals("after", oldLeader.get("key"));
+            assertEquals(EtcdError.LEADER_CHANGED, TestMember.errorOf(staleRead));
+            assertTrue(
+                    List.of(
+                                    EtcdError.TIMEOUT,
+                                    EtcdError.TIMEOUT_LEADER_FAILURE,
+                                    EtcdError.TIMEOUT_CONNECTION_LOST)
+                            .contains(TestMember.errorOf(lostWrite)));
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    @Test
+    @Tag("SE-20")
+    @Tag("SE-21")
+    void lostReadIndexRequestIsRetried() {
+        try (TestCluster cluster = TestCluster.of(3)) {
+            Replica leader = cluster.leader();
+            Replica isolated = cluster.followers().getFirst();
+            TestMember.await(leader.put("key", "before"));
+            cluster.network.isolate(isolated.id());
+            CompletableFuture<Void> read = isolated.node.readBarrier();
+            TestMember.await(leader.put("key", "after"));
+            until(() -> isolated.node.leader() == 0);
+            assertFalse(read.isDone());
+            cluster.network.rejoin(isolated.id());
+            TestMember.await(read);
+            assertEquals("after", isolated.getLocally("key"));
+        }
+    }
+
+    @Test
+    @Tag("T2")
+    void voteRequestsWaitUntilTermIsDurable() {
+        try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+            cluster.start("a", TestCluster.memory(), null);
+            cluster.start("b", TestCluster.memory(), null);
+            SimulatedLog disk = new SimulatedLog();
+            Replica candidate =
+                    cluster.start("c", disk, TestCluster.state(TestCluster.memory(), null));
+            cluster.awaitReady();
+            until(() -> candidate.node.state().clusterVersion().isPresent());
+            Replica leader = cluster.leader();
+            if (leader == candidate) {
+                Replica other = cluster.followers().getFirst();
+                TestMember.await(leader.node.moveLeader(other.id()));
+                leader = cluster.leaderOtherThan(candidate);
+            }
+            assertTrue(cluster.hashesMatch());
+            // No member campaigns by itself, and the leader has heard that all have its log.
+            cluster.stopTicks();
+            TestMember.await(leader.put("key", "value"));
+            assertTrue(cluster.hashesMatch());
+            long term = leader.node.term();
+            disk.stall();
+            var unused = leader.node.moveLeader(candidate.id());
+            until(() -> candidate.node.term() == term + 1);
+            // Answered after the turn in which it became a candidate.
+            TestMember.await(candidate.node.raftStatus());
+            for (Replica other : cluster.replicas.values()) {
+                if (other != candidate) {
+                    cluster.network.awaitDelivery(other.id());
+                    TestMember.await(other.node.raftStatus());
+                    assertEquals(term, other.node.term(), "somebody was asked");
+                }
+            }
+            disk.release();
+            until(() -> candidate.node.leader() == candidate.id());
+            assertEquals(term + 1, candidate.node.term());
+        }
+    }
+
+    @Test
+    @Tag("SE-20")
+    void readQueuedDuringRoundStartsNextRoundImmediately() {
+        try (TestCluster cluster = TestCluster.of(3)) {
+            Replica follower = cluster.followers().getFirst();
+            TestMember.await(follower.put("key", "value"));
+            assertTrue(cluster.hashesMatch());
+            CountDownLatch deliver = new CountDownLatch(1);
+            cluster.network.holdMessages(follower.id(), deliver);
+            // So nothing else brings the follower to it.
+            cluster.stopTicks();
+            CompletableFuture<Void> first = follower.node.readBarrier();
+            // Answered in the turn that starts the round of the first read, or in a later one.
+            TestMember.await(follower.node.raftStatus());
+            CompletableFuture<Void> second = follower.node.readBarrier();
+            assertFalse(first.isDone());
+            deliver.countDown();
+            TestMember.await(first);
+            TestMember.await(second);
+        }
+    }
+
+    @Test
+    @Tag("RA-02")
+    void partitionedFollowerCatchesUpWithoutDisruptingLeader() {
+        try (TestCluster cluster = TestCluster.of(3)) {
+            Replica leader = cluster.leader();
+            Replica isolated = cluster.followers().getFirst();
+            long term = leader.node.term();
+            cluster.network.isolate(isolated.id());
+            List<CompletableFuture<Result>> writes = new ArrayList<>();
+            for (int i = 0; i < 200; i++) {
+                writes.add(leader.put("key" + i, "value"));
+            }
+            writes.forEach(TestMember::await);
+            // By then it has tried to be elected.
+            until(() -> isolated.node.leader() == 0);
+            cluster.network.rejoin(isolated.id());
+            assertEquals("value", isolated.get("key199"));
+            // A member that comes back does not unseat the leader, thanks to pre-vote.
+            assertEquals(term, leader.node.term());
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    @Test
+    @Tag("SE-25")
+    void writesResumeWhenQuorumReturns() {
+        try (TestCluster cluster = TestCluster.of(3)) {
+            Replica leader = cluster.leader();
+            List<Replica> others = cluster.followers();
+            others.forEach(other -> cluster.network.isolate(other.id()));
+            TestCluster.until(() -> leader.node.leader() == 0);
+            CompletableFuture<Result> waiting = leader.put("key", "value");
+            CompletableFuture<Void> reading = leader.node.readBarrier();
+            others.forEach(other -> cluster.network.rejoin(other.id()));
+            TestMember.await(waiting);
+            TestCluster.awaitRead(reading); // or told of another leader
+            assertEquals("value", others.getFirst().get("key"));
+        }
+    }
+
+    @Test
+    @Tag("RA-09")
+    void minorityMemberServesOnlySerializableReads() {
+        try (TestCluster cluster = TestCluster.of(3)) {
+            Replica isolated = cluster.followers().getFirst();
+            TestMember.await(cluster.leader().put("key", "value"));
+            assertEquals("value", isolated.get("key"));
+            cluster.network.isolate(isolated.id());
+            until(() -> isolated.node.leader() == 0);
+            CompletableFuture<Void> read = isolated.node.readBarrier();
+            CompletableFuture<Result> write = isolated.put("key", "other");
+            assertEquals("value", isolated.getLocally("key"));
+            assertEquals(EtcdError.TIMEOUT, TestMember.errorOf(read));
+            TestMember.errorOf(write);
+            assertEquals("value", isolated.getLocally("key"));
+        }
+    }
+
+    @Test
+    @Tag("RA-05")
+    void replicationIsLimitedTo1MibPerMessageAnd512InFlight() {
+        try (TestCluster cluster = TestCluster.of(3)) {
+            Replica leader = cluster.leader();
+            Replica lagging = cluster.followers().getFirst();
+            cluster.network.blackhole(lagging.id());
+            // Each waits for the one before it, so that each is a message of its own.
+            for (int i = 0; i < 600; i++) {
+                TestMember.await(leader.put("key" + i, "value"));
+            }
+            var progress = TestMember.await(leader.node.raftStatus()).progress().get(lagging.id());
+            assertEquals(512, progress.inflight());
+            assertTrue(progress.inflightFull());
+            String large = "x".repeat(100 << 10);
+            for (int i = 0; i < 40; i++) {
+                TestMember.await(leader.put("large" + i, large));
+            }
+            cluster.network.restore(lagging.id());
+            assertEquals(large, lagging.get("large39"));
+            int largest = cluster.network.maxMessageBytesTo(lagging.id());
+            assertTrue(largest > 900 << 10 && largest <= (1 << 20) + 1000, largest + " bytes");
+        }
+    }
+
+    @Test
+    @Tag("SE-23")
+    void writesWithoutAMajorityTimeOut() {
+        try (TestCluster cluster = TestCluster.of(3)) {
+            Replica leader = cluster.leader();
+            cluster.followers().forEach(other -> cluster.network.isolate(other.id()));
+            CompletableFuture<Result> write = leader.put("key", "value");
+            assertTrue(
+                    List.of(EtcdError.TIMEOUT, EtcdError.TIMEOUT_CONNECTION_LOST)
+                            .contains(TestMember.errorOf(write)));
+        }
+    }
+
+    @Test
+    @Tag("RA-07")
+    @Tag("MA-19")
+    void moveLeaderTransfersToRequestedMember() {
+        try (TestCluster cluster = TestCluster.of(3)) {
+            Replica oldLeader = cluster.leader();
+            Replica transferee = cluster.followers().getLast();
+            assertEquals(
+                    EtcdError.NOT_LEADER,
+                    TestMember.errorOf(transferee.node.moveLeader(oldLeader.id())));
+            assertEquals(
+                    EtcdError.BAD_LEADER_TRANSFEREE,
+                    TestMember.errorOf(oldLeader.node.moveLeader(7)));
+            TestMember.await(oldLeader.node.moveLeader(transferee.id()));
+            assertEquals(transferee.id(), cluster.leader().id());
+            TestMember.await(oldLeader.put("key", "value"));
+        }
+    }
+
+    @Test
+    @Tag("EX-14")
+    @Tag("RA-07")
+    void leaderTransfersLeadershipOnShutdown() {
+        try (TestCluster cluster = TestCluster.of(3)) {
+            Replica oldLeader = cluster.leader();
+            long term = oldLeader.node.term();
+            oldLeader.close();
+            Replica newLeader = cluster.leader();
+            // An election after a time-out would have begun with a pre-vote of its own; a transfer
+            // is done by the time that the old leader has stopped.
+            assertEquals(term + 1, newLeader.node.term());
+            TestMember.await(newLeader.put("key", "value"));
+        }
+    }
+
+    /**
+     * Raft takes one change of the membership at a time: the second becomes an empty entry, and its
+     * caller hears what etcd's callers hear.
+     */
+    @Test
+    @Tag("T16")
+    void concurrentMembershipChangeIsDroppedAndTimesOut() {
+        try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+            Map<String, SimulatedLog> logs = new TreeMap<>();
+            for (String name : List.of("a", "b", "c")) {
+                logs.put(name, new SimulatedLog());
+                cluster.start(name, logs.get(name), TestCluster.state(TestCluster.memory(), null));
+            }
+            cluster.awaitReady();
+            Replica leader = cluster.leader();
+            List<Replica> followers = cluster.followers();
+            // Nothing commits, and yet the leader hears that the others are there.
+            followers.forEach(follower -> logs.get(follower.name).stall());
+            CompletableFuture<Result> first = leader.node.reconfigure(addLearner(7));
+            TestCluster.until(() -> leader.log.lastIndex() > leader.node.committedIndex());
+            CompletableFuture<Result> second = leader.node.reconfigure(addLearner(8));
+            TestCluster.until(() -> leader.log.lastIndex() > leader.node.committedIndex() + 1);
+            assertFalse(first.isDone() || second.isDone());
+            followers.forEach(follower -> logs.get(follower.name).release());
+            TestMember.await(first);
+            assertEquals(EtcdError.TIMEOUT, TestMember.errorOf(second));
+            for (Replica replica : cluster.replicas.values()) {
+                TestMember.await(replica.node.readBarrier());
+                assertEquals(
+                        List.of(7L),
+                        replica.node.state().members().stream()
+                                .map(Member::id)
+                                .filter(id -> id == 7 || id == 8)
+                                .toList());
+            }
+            TestMember.await(leader.node.reconfigure(new Command.MemberRemove(7)));
+            TestMember.await(leader.node.reconfigure(addLearner(8)));
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    private static Command addLearner(long id) {
+        List<String> urls = List.of("http://nobody:" + id);
+        return new Command.MemberAdd(new Member(id, "", urls, List.of(), true));
+    }
+
+    @Test
+    @Tag("T31")
+    void outOfMemoryDuringApplyStopsOnlyThatMember() {
+        try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+            Map<String, SimulatedStore> stores = new TreeMap<>();
+            for (String name : List.of("a", "b", "c")) {
+                stores.put(name, new SimulatedStore());
+                cluster.start(name, TestCluster.log(TestCluster.memory(), null), stores.get(name));
+            }
+            cluster.awaitReady();
+            Replica leader = cluster.leader();
+            TestMember.await(leader.put("key", "before"));
+            SimulatedStore store = stores.get(leader.name);
+            long applied = store.applied().index();
+            store.exhaustMemory();
+            CompletableFuture<Result> pending = leader.put("key", "during");
+            assertInstanceOf(OutOfMemoryError.class, TestMember.await(leader.failure));
+            assertEquals(EtcdError.STOPPED, TestMember.errorOf(pending));
+            assertEquals(EtcdError.STOPPED, TestMember.errorOf(leader.put("key", "more")));
+            assertEquals(EtcdError.STOPPED, TestMember.errorOf(leader.node.readBarrier()));
+            // It never goes on: nothing that came later reached its state.
+            assertEquals(1, store.outOfMemoryCommits());
+            assertEquals(applied, store.applied().index());
+            leader.close();
+            Replica newLeader = cluster.leader();
+            TestMember.await(newLeader.put("key", "after"));
+            assertEquals("after", newLeader.get("key"));
+            assertEquals(1, store.outOfMemoryCommits());
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+}

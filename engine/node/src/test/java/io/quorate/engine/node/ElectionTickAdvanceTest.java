@@ -1,0 +1,198 @@
+package io.quorate.engine.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.raft.ElectionTickAdvance;
+import io.quorate.engine.node.runtime.NodeRuntime;
+import io.quorate.engine.node.runtime.Ticker;
+import io.quorate.engine.node.runtime.Workers;
+import io.quorate.engine.raft.RaftRole;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Members whose clocks move by hand, and whose election timeouts are all of the shortest length.
+ */
+@Tag("RA-06")
+@Timeout(120)
+final class ElectionTickAdvanceTest {
+    private static final int ELECTION_TICKS = 10;
+    private static final Duration TICK = Duration.ofMillis(100);
+
+    private final TestNetwork network = new TestNetwork();
+    private final Map<String, ManualMember> members = new TreeMap<>();
+
+    @AfterEach
+    void closeAll() {
+        members.values().forEach(member -> member.node.close());
+        network.close();
+    }
+
+    @Test
+    void connectedMemberCampaignsAfterTwoTicks() {
+        ManualMember a = start("a", true);
+        start("b", true);
+        start("c", true);
+        a.poll();
+        a.tick();
+        assertEquals(RaftRole.FOLLOWER, a.role());
+        a.tick();
+        a.awaitLeadership();
+        assertFalse(a.isPolling());
+    }
+
+    @Test
+    void waitsFullTimeoutWhenDisabled() {
+        ManualMember a = start("a", false);
+        start("b", false);
+        start("c", false);
+        assertFalse(a.isPolling());
+        a.tick(ELECTION_TICKS - 1);
+        assertEquals(RaftRole.FOLLOWER, a.role());
+        a.tick();
+        a.awaitLeadership();
+    }
+
+    @Test
+    void oneConnectedPeerDoesNotAdvanceTicks() {
+        ManualMember a = start("a", true);
+        start("b", true);
+        a.poll();
+        a.tick(2);
+        assertEquals(RaftRole.FOLLOWER, a.role());
+        assertTrue(a.isPolling());
+        start("c", true);
+        a.poll();
+        assertFalse(a.isPolling());
+    }
+
+    @Test
+    void stopsPollingAfterFiveSecondsWithoutPeers() {
+        ManualMember a = start("a", true);
+        a.advanceClock(ElectionTickAdvance.MAX_WAIT.minusNanos(1));
+        a.poll();
+        assertTrue(a.isPolling());
+        a.advanceClock(Duration.ofNanos(1));
+        a.poll();
+        assertFalse(a.isPolling());
+        start("b", true);
+        start("c", true);
+        a.tick(ELECTION_TICKS - 1);
+        assertEquals(RaftRole.FOLLOWER, a.role());
+    }
+
+    @Test
+    void doesNotAdvanceTicksWhenLeaderIsKnown() {
+        ManualMember a = start("a", true);
+        ManualMember b = start("b", true);
+        start("c", true);
+        a.poll();
+        a.tick(2);
+        a.awaitLeadership();
+        // From then on the leader has nothing to send but heartbeats, and those need its ticks.
+        members.values().forEach(member -> TestMember.await(member.node.ready()));
+        a.tick();
+        TestCluster.until(() -> b.node.appliedIndex() == a.node.committedIndex());
+        network.awaitDelivery(b.node.memberId());
+        long term = a.node.term();
+        b.poll();
+        assertFalse(b.isPolling());
+        b.tick(ELECTION_TICKS - 1);
+        assertEquals(RaftRole.FOLLOWER, b.role());
+        assertEquals(term, b.node.term());
+        assertEquals(RaftRole.LEADER, a.role());
+    }
+
+    private ManualMember start(String name, boolean advance) {
+        ManualMember member = new ManualMember(name, advance);
+        members.put(name, member);
+        return member;
+    }
+
+    /** A member of three. */
+    private final class ManualMember {
+        private final Map<Duration, Runnable> scheduled = new HashMap<>();
+        private volatile long nanos = 1;
+        private final Node node;
+
+        private ManualMember(String name, boolean advance) {
+            Map<String, List<String>> initial = new TreeMap<>();
+            for (String peer : List.of("a", "b", "c")) {
+                initial.put(peer, List.of("http://" + peer + ":2380"));
+            }
+            var storage = TestCluster.memory();
+            node =
+                    Node.start(
+                            TestMember.named(name, initial, "test"),
+                            new ClusterSettings(
+                                    Optional.of(network.transportFactory()),
+                                    true,
+                                    1,
+                                    Optional.empty(),
+                                    false,
+                                    advance),
+                            TestCluster.log(storage, null),
+                            TestCluster.state(storage, null),
+                            new MetricRegistry(),
+                            cause -> {
+                                throw new AssertionError(cause);
+                            },
+                            new NodeRuntime(
+                                    () -> nanos,
+                                    InstantSource.system(),
+                                    this::schedule,
+                                    () -> 0,
+                                    Workers.threads()));
+        }
+
+        private Ticker.Handle schedule(Duration period, Runnable tick) {
+            scheduled.put(period, tick);
+            return () -> scheduled.remove(period);
+        }
+
+        private void poll() {
+            scheduled.get(ElectionTickAdvance.POLL_INTERVAL).run();
+        }
+
+        private boolean isPolling() {
+            return scheduled.containsKey(ElectionTickAdvance.POLL_INTERVAL);
+        }
+
+        private void advanceClock(Duration time) {
+            nanos += time.toNanos();
+        }
+
+        private void tick(int count) {
+            for (int i = 0; i < count; i++) tick();
+        }
+
+        /** Returns when raft has taken it. */
+        private void tick() {
+            scheduled.get(TICK).run();
+            role();
+        }
+
+        private RaftRole role() {
+            return TestMember.await(node.raftStatus()).softState().role();
+        }
+
+        private void awaitLeadership() {
+            TestCluster.until(() -> role() == RaftRole.LEADER);
+        }
+    }
+}

@@ -1,0 +1,469 @@
+package io.quorate.engine.node;
+
+import static io.quorate.engine.node.TestCluster.until;
+import static io.quorate.engine.node.TestMember.await;
+import static io.quorate.engine.node.TestMember.errorOf;
+import static io.quorate.engine.node.TestMember.text;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.backend.file.FileStorageProvider;
+import io.quorate.backend.xodus.XodusStorageProvider;
+import io.quorate.engine.node.TestCluster.Replica;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.storage.DiskSpaceMonitor;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.tck.SimulatedDisk;
+import io.quorate.spi.storage.tck.TestStorageEnv;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+
+/** A full disk costs writes, and only as long as it is full. */
+@Tag("T22")
+@Tag("EX-11")
+class FullDiskIT {
+    private static final Path DIRECTORY = Path.of("/simulated/data");
+
+    static List<StorageProvider> backends() {
+        return List.of(new FileStorageProvider(), new XodusStorageProvider());
+    }
+
+    private static void fill(SimulatedDisk disk) {
+        disk.injectFaults((call, path) -> {
+            if (call.allocates() || call == SimulatedDisk.Operation.OVERWRITE) {
+                throw new FileIo.DiskFullException("no space (simulated)", null);
+            }
+        });
+    }
+
+    private static void freeSpace(SimulatedDisk disk) {
+        disk.injectFaults((call, path) -> {});
+    }
+
+    private static TestMember start(
+            NodeConfig config, StorageProvider backend, SimulatedDisk log, SimulatedDisk state) {
+        return new TestMember(
+                config,
+                backend.openLog(TestStorageEnv.forDirectory(DIRECTORY).withFileIo(log)),
+                backend.openState(TestStorageEnv.forDirectory(DIRECTORY).withFileIo(state)));
+    }
+
+    private static void tickUntil(TestMember member, BooleanSupplier condition) {
+        until(() -> {
+            member.tick();
+            return condition.getAsBoolean();
+        });
+    }
+
+    private static Alarm alarm(Node node) {
+        return new Alarm(node.memberId(), Alarm.NOSPACE);
+    }
+
+    /** As an operator does it: until there is none left. */
+    private static void disarm(TestMember member) {
+        tickUntil(
+                member,
+                () -> {
+                    await(member.node.propose(new Command.ClearAlarm(alarm(member.node))));
+                    return member.node.alarms().isEmpty();
+                });
+    }
+
+    @ParameterizedTest
+    @MethodSource("backends")
+    void failedLogWriteIsRetriedWhenSpaceReturns(StorageProvider backend) {
+        SimulatedDisk log = new SimulatedDisk();
+        SimulatedDisk state = new SimulatedDisk();
+        try (TestMember member = start(TestMember.CONFIG, backend, log, state).ready()) {
+            await(member.put("k", "v"));
+            fill(log);
+            CompletableFuture<Result> blockedWrite = member.put("k", "w");
+            tickUntil(member, () -> !member.node.alarms().isEmpty());
+            assertEquals(List.of(alarm(member.node)), member.node.alarms());
+            assertEquals(List.of(), member.node.state().alarms(), "no space to write it down");
+            assertEquals(EtcdError.NO_SPACE, errorOf(member.put("x", "y")));
+            for (int i = 0; i < 3 * DiskSpaceMonitor.RETRY_TICKS; i++) {
+                member.tick();
+                assertEquals("v", text(member.get("k").value()));
+            }
+            assertFalse(blockedWrite.isDone(), "nothing is acknowledged that is not durable");
+
+            freeSpace(log);
+            tickUntil(member, blockedWrite::isDone);
+            await(blockedWrite);
+            tickUntil(member, () -> !member.node.state().alarms().isEmpty());
+            assertEquals(EtcdError.NO_SPACE, errorOf(member.put("x", "y")), "until disarmed");
+            disarm(member);
+            await(member.put("x", "y"));
+            assertFalse(member.failure.isDone());
+        }
+        Random random = new Random(1);
+        try (TestMember restarted =
+                start(TestMember.CONFIG, backend, log.crash(random), state.crash(random))) {
+            restarted.ready();
+            assertEquals("w", text(restarted.get("k").value()));
+            assertEquals("y", text(restarted.get("x").value()));
+            assertEquals(4, restarted.node.state().revision(), "three puts, each applied once");
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("backends")
+    void fullStateDiskLosesNoAcknowledgedWrite(StorageProvider backend) {
+        SimulatedDisk log = new SimulatedDisk();
+        SimulatedDisk state = new SimulatedDisk();
+        NodeConfig config = TestMember.checkpointEvery(1, 1);
+        int written = 0;
+        try (TestMember member = start(config, backend, log, state).ready()) {
+            fill(state);
+            while (member.node.alarms().isEmpty()) {
+                await(member.put("k" + written, "v" + written));
+                written++;
+            }
+            tickUntil(member, () -> !member.node.state().alarms().isEmpty());
+            assertEquals(EtcdError.NO_SPACE, errorOf(member.put("x", "y")));
+            assertEquals(written, member.all().count());
+
+            freeSpace(state);
+            disarm(member);
+            await(member.put("k" + written, "v" + written));
+            written++;
+            assertFalse(member.failure.isDone());
+        }
+        Random random = new Random(1);
+        try (TestMember restarted =
+                start(config, backend, log.crash(random), state.crash(random))) {
+            assertEquals(written, restarted.ready().all().count());
+            assertEquals(written + 1, restarted.node.state().revision());
+        }
+    }
+
+    @Test
+    void uncommittedStateStaysReadableAndIsCommittedLater() {
+        SimulatedLog log = new SimulatedLog();
+        SimulatedStore store = new SimulatedStore();
+        try (TestMember member = new TestMember(log, store).ready()) {
+            await(member.put("k", "v"));
+            store.failNextCommit(
+                    new StorageException.NoSpaceException("the simulated disk is full", null));
+            await(member.put("k", "w"));
+            assertEquals("w", text(member.get("k").value()), "it is in the log and in the heap");
+            until(() -> !member.node.alarms().isEmpty());
+            assertEquals(EtcdError.NO_SPACE, errorOf(member.put("x", "y")));
+            long committedIndex = store.applied().index();
+
+            store.failNextCommit(null);
+            disarm(member);
+            assertTrue(store.applied().index() > committedIndex);
+            await(member.put("x", "y"));
+        }
+        SimulatedStore.Survivors survivors = store.crash(log, new Random(1));
+        try (TestMember restarted = new TestMember(survivors.log(), survivors.store()).ready()) {
+            assertEquals("w", text(restarted.get("k").value()));
+            assertEquals(4, restarted.node.state().revision());
+        }
+    }
+
+    @Test
+    void shutsDownGracefullyOnFullDisk() {
+        SimulatedLog log = new SimulatedLog();
+        SimulatedStore store = new SimulatedStore();
+        TestMember member = new TestMember(log, store).ready();
+        await(member.put("k", "v"));
+        store.failNextCommit(
+                new StorageException.NoSpaceException("the simulated disk is full", null));
+        log.fill();
+        CompletableFuture<Result> blockedWrite = member.put("k", "w");
+        until(() -> !member.node.alarms().isEmpty());
+        member.close();
+        assertEquals(EtcdError.STOPPED, errorOf(blockedWrite));
+        assertFalse(member.failure.isDone());
+    }
+
+    @Test
+    void snapshotIsResentAfterFullDisk() {
+        try (TestCluster cluster = TestCluster.unstarted(3, 40)) {
+            SimulatedStore state = new SimulatedStore();
+            cluster.start("a", TestCluster.memory(), null);
+            cluster.start("b", TestCluster.memory(), null);
+            Replica lagging =
+                    cluster.start("c", TestCluster.log(TestCluster.memory(), null), state);
+            cluster.awaitReady();
+            Replica leader = leaderOtherThan(cluster, lagging);
+            await(leader.put("k", "old"));
+            until(() -> "old".equals(lagging.getLocally("k")));
+            isolateUntilLogCompacted(cluster, leader, lagging);
+            state.failInstalls();
+            cluster.network.rejoin(lagging.id());
+            List<Alarm> alarms = List.of(alarm(lagging.node));
+            Node healthy = leader.node;
+            until(() -> healthy.state().alarms().equals(alarms));
+            assertEquals("old", lagging.getLocally("k"), "the old state is whole");
+
+            state.release();
+            until(() -> "new".equals(lagging.getLocally("k")));
+            await(healthy.propose(new Command.ClearAlarm(alarms.getFirst())));
+            await(leader.put("k", "newer"));
+            assertTrue(cluster.hashesMatch());
+            assertFalse(lagging.failure.isDone());
+        }
+    }
+
+    @Test
+    void leaderWithFullDiskTransfersLeadership() {
+        try (TestCluster cluster = clusterWithSimulatedLogs()) {
+            Replica full = cluster.leader();
+            await(full.put("k", "v"));
+            log(full).fill();
+            CompletableFuture<Result> blockedWrite = full.put("k", "w");
+            Replica leader = cluster.leaderOtherThan(full);
+            assertNotEquals(full.id(), leader.id());
+            assertEquals("w", leader.get("k"), "the others had a majority for it");
+            assertFalse(blockedWrite.isDone());
+            until(() -> leader.node.state().alarms().equals(List.of(alarm(full.node))));
+            assertEquals(EtcdError.NO_SPACE, errorOf(leader.put("x", "y")));
+
+            log(full).freeSpace();
+            until(() -> full.node.appliedIndex() >= leader.node.appliedIndex());
+            until(() -> {
+                await(leader.node.propose(new Command.ClearAlarm(alarm(full.node))));
+                return full.node.alarms().isEmpty();
+            });
+            await(leader.put("x", "y"));
+            assertTrue(cluster.hashesMatch());
+            assertEquals("w", full.get("k"));
+            assertFalse(full.failure.isDone());
+        }
+    }
+
+    private static TestCluster clusterWithSimulatedLogs() {
+        TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT);
+        for (String name : List.of("a", "b", "c")) {
+            StateStore state = TestCluster.state(TestCluster.memory(), null);
+            cluster.start(name, new SimulatedLog(), state);
+        }
+        cluster.awaitReady();
+        return cluster;
+    }
+
+    private static SimulatedLog log(Replica replica) {
+        return (SimulatedLog) replica.log;
+    }
+
+    /** Adds nothing to the store, so that it is let through on a full disk; but it is an entry. */
+    private static CompletableFuture<Result> proposeEmptyDelete(Replica replica) {
+        byte[] key = TestMember.bytes("nothing");
+        return replica.node.propose(new Command.DeleteRange(key, new byte[0], false));
+    }
+
+    private static void disarm(Replica replica) {
+        until(() -> {
+            for (Alarm alarm : replica.node.alarms()) {
+                await(replica.node.propose(new Command.ClearAlarm(alarm)));
+            }
+            return replica.node.alarms().isEmpty();
+        });
+    }
+
+    @Test
+    void leaderStaysAndServesReadsWithTwoOfThreeDisksFull() {
+        try (TestCluster cluster = clusterWithSimulatedLogs()) {
+            Replica leader = cluster.leader();
+            Replica full = cluster.followers().getFirst();
+            Replica healthy = cluster.followers().getLast();
+            await(leader.put("k", "v"));
+            log(full).fill();
+            await(proposeEmptyDelete(leader));
+            until(() -> healthy.node.state().alarms().equals(List.of(alarm(full.node))));
+            log(leader).fill();
+            CompletableFuture<Result> blockedWrite = proposeEmptyDelete(leader);
+            until(() -> leader.node.alarms().contains(alarm(leader.node)));
+
+            cluster.awaitTicks(3 * NodeConfig.DEFAULT_ELECTION_TICKS);
+            assertEquals(leader.id(), healthy.node.leader());
+            assertEquals("v", leader.get("k"));
+            assertEquals("v", healthy.get("k"));
+            assertFalse(blockedWrite.isDone());
+
+            log(leader).freeSpace();
+            log(full).freeSpace();
+            await(blockedWrite);
+            // The leader's alarm had to wait for space too, and must not come behind its clearing.
+            for (Replica replica : List.of(leader, full, healthy)) {
+                until(() -> replica.node.state().alarms().size() == 2);
+            }
+            cluster.awaitTicks(3);
+            disarm(healthy);
+            await(healthy.put("k", "w"));
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    @Test
+    void followerWithFullDiskDropsEntriesAndCatchesUpLater() {
+        int missed = 1000;
+        try (TestCluster cluster = clusterWithSimulatedLogs()) {
+            Replica leader = cluster.leader();
+            Replica full = cluster.followers().getFirst();
+            log(full).fill();
+            await(leader.put("k", "v"));
+            until(() -> full.node.alarms().contains(alarm(full.node)));
+            for (int i = 0; i < missed; i++) {
+                await(proposeEmptyDelete(leader));
+            }
+            int before = log(full).batchSizes().size();
+            log(full).freeSpace();
+            until(() -> full.node.appliedIndex() >= leader.node.committedIndex());
+            int batches = log(full).batchSizes().size() - before;
+            assertTrue(batches < missed / 10, "one by one they had waited here: " + batches);
+            until(() -> full.node.state().alarms().contains(alarm(full.node)));
+            cluster.awaitTicks(3);
+            disarm(leader);
+            await(leader.put("k", "w"));
+            assertTrue(cluster.hashesMatch());
+            assertFalse(full.failure.isDone());
+        }
+    }
+
+    @Test
+    void earlierFlushCompletionDoesNotClearDiskFull() {
+        SimulatedStore store = new SimulatedStore();
+        NodeConfig config = TestMember.checkpointEvery(1, 1);
+        try (TestMember member = new TestMember(config, new SimulatedLog(), store).ready()) {
+            store.stallFlushes();
+            until(() -> {
+                await(member.put("k", "v"));
+                return store.isFlushing();
+            });
+            store.failNextCommit(
+                    new StorageException.NoSpaceException("the simulated disk is full", null));
+            await(member.put("k", "w"));
+            tickUntil(member, () -> !member.node.state().alarms().isEmpty());
+            store.release();
+            assertTrue(store.applied().index() < member.node.appliedIndex());
+
+            store.failNextCommit(null);
+            tickUntil(member, () -> store.applied().index() == member.node.appliedIndex());
+            disarm(member);
+            await(member.put("x", "y"));
+        }
+    }
+
+    @Test
+    void logResetAfterSnapshotIsRetriedOnFullDisk() {
+        try (TestCluster cluster = TestCluster.unstarted(3, 40)) {
+            SimulatedLog log = new SimulatedLog();
+            cluster.start("a", TestCluster.memory(), null);
+            cluster.start("b", TestCluster.memory(), null);
+            Replica lagging =
+                    cluster.start("c", log, TestCluster.state(TestCluster.memory(), null));
+            cluster.awaitReady();
+            Replica leader = leaderOtherThan(cluster, lagging);
+            await(leader.put("k", "old"));
+            until(() -> "old".equals(lagging.getLocally("k")));
+            isolateUntilLogCompacted(cluster, leader, lagging);
+            log.fill();
+            cluster.network.rejoin(lagging.id());
+            until(() -> log.failedResets() > 0);
+            // The state is forced at every retry, and then the log would be cut behind it.
+            cluster.awaitTicks(3 * DiskSpaceMonitor.RETRY_TICKS);
+            assertFalse(lagging.failure.isDone());
+            assertTrue(log.failedResets() < 2 * 3, "tried now and then");
+
+            log.freeSpace();
+            until(() -> log.baseIndex() > 0 && "new".equals(lagging.getLocally("k")));
+            disarm(leader);
+            await(leader.put("k", "newer"));
+            assertTrue(cluster.hashesMatch());
+            assertFalse(lagging.failure.isDone());
+        }
+    }
+
+    /**
+     * The log ends with entries of an old leader where the state stands: only while it does not
+     * call them committed can the next start tell what happened.
+     */
+    @Test
+    void restartsAfterStopBetweenSnapshotInstallAndLogReset() {
+        int uncommittedEntries = 500;
+        SimulatedLog log = new SimulatedLog();
+        SimulatedStore state = new SimulatedStore();
+        try (TestCluster cluster = TestCluster.unstarted(3, 40)) {
+            Replica lagging = cluster.start("a", log, state);
+            cluster.start("b", TestCluster.memory(), null);
+            cluster.start("c", TestCluster.memory(), null);
+            cluster.awaitReady();
+            if (cluster.leader() != lagging) {
+                await(cluster.leader().node.moveLeader(lagging.id()));
+                until(() -> cluster.leader() == lagging);
+            }
+            state.stall();
+            // The first is being applied, the second waits for its turn, the snapshot behind it.
+            for (int i = 0; i < 2; i++) {
+                long committed = lagging.node.committedIndex();
+                lagging.put("k", "old");
+                until(() -> lagging.node.committedIndex() > committed);
+            }
+            long lastIndex = log.lastIndex();
+            cluster.network.isolate(lagging.id());
+            for (int i = 0; i < uncommittedEntries; i++) {
+                lagging.put("k", "lost");
+            }
+            until(() -> log.lastIndex() > lastIndex + uncommittedEntries / 2);
+            Replica leader = cluster.leaderOtherThan(lagging);
+            while (leader.log.baseIndex() <= lastIndex) {
+                await(leader.put("k", "new"));
+            }
+            assertTrue(leader.log.lastIndex() < log.lastIndex());
+            log.failResets();
+            cluster.network.rejoin(lagging.id());
+            until(() -> cluster.network.snapshotsTo(lagging.id()) > 0);
+            cluster.awaitTicks(NodeConfig.DEFAULT_ELECTION_TICKS);
+            state.release();
+            until(() -> log.failedResets() > 0);
+            lagging.close();
+
+            SimulatedStore.Survivors survivors = state.crash(log, new Random(1));
+            Replica restarted = cluster.start("a", survivors.log(), survivors.store());
+            until(() -> "new".equals(restarted.getLocally("k")));
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    private static Replica leaderOtherThan(TestCluster cluster, Replica follower) {
+        Replica leader = cluster.leader();
+        if (leader == follower) {
+            leader = cluster.replicas.get("a");
+            await(follower.node.moveLeader(leader.id()));
+        }
+        return leader;
+    }
+
+    /** Cuts a follower off until it needs a snapshot. */
+    private static void isolateUntilLogCompacted(
+            TestCluster cluster, Replica leader, Replica follower) {
+        cluster.network.isolate(follower.id());
+        for (long lastIndex = follower.log.lastIndex(); leader.log.baseIndex() <= lastIndex; ) {
+            await(leader.put("k", "new"));
+        }
+    }
+}

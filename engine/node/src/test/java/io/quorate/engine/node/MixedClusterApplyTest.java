@@ -1,0 +1,399 @@
+package io.quorate.engine.node;
+
+import static io.quorate.engine.node.TestMember.bytes;
+import static io.quorate.engine.node.TestMember.putCommand;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.UnknownFieldSet;
+
+import io.quorate.api.proto.AlarmRequest;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.DowngradeVersionTestRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.internal.InternalRaftRequest;
+import io.quorate.api.proto.internal.Request;
+import io.quorate.api.proto.internal.RequestHeader;
+import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.node.apply.CompatibilityModeSwitch;
+import io.quorate.engine.node.apply.LogReplayer;
+import io.quorate.engine.node.codec.CommandCodec;
+import io.quorate.engine.node.codec.MembershipChangeCodec;
+import io.quorate.engine.node.membership.ClusterVersionMonitor;
+import io.quorate.engine.raft.confchange.ConfChangeCodec;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.state.EtcdCompatibility;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StoreHash;
+import io.quorate.engine.state.command.AuthCommand;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.compat.CompatibilityMode;
+import io.quorate.engine.state.compat.EtcdApplySettings;
+import io.quorate.engine.state.compat.UnknownEffectException;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.DowngradeInfo;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.state.model.Permission;
+import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.v2store.V2Command;
+import io.quorate.engine.v2store.V2Result;
+import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+
+/**
+ * The rows of the table in docs/reference/mixed-clusters.md: a log as etcd writes it, and what a
+ * member makes of it.
+ */
+final class MixedClusterApplyTest {
+    private static final Optional<EtcdApplySettings> ETCD =
+            Optional.of(new EtcdApplySettings(2, 2));
+    private static final Command V2_WRITE =
+            new Command.V2Write(new V2Command.Create("/1/a", "b", false, false, 0, 0));
+
+    private final RaftLog log = new MemoryStorageProvider().openLog(TestStorage.env(null));
+    private final StateStore store = new MemoryStorageProvider().openState(TestStorage.env(null));
+    private final StateMachine state = StateMachine.open(store);
+    private final EtcdCompatibility compatibility = new EtcdCompatibility(state);
+
+    @BeforeEach
+    void bootstrapCluster() {
+        log.initialize(new LogIdentity(1, 0xa));
+        new CompatibilityModeSwitch(log, state, ETCD).enterNewMode();
+        apply(add(0xa, false));
+    }
+
+    @Test
+    void appliesMemberAttributesAndVersionFromV2Requests() {
+        apply(
+                v2(
+                        "PUT",
+                        "/0/members/a/attributes",
+                        "{\"name\":\"one\",\"clientURLs\":[\"http://c\"]}"));
+        apply(v2("PUT", "/0/version", "3.5.0"));
+
+        assertEquals(
+                List.of(new Member(0xa, "one", List.of("http://p10"), List.of("http://c"), false)),
+                state.members());
+        assertEquals(Optional.of("3.5.0"), state.clusterVersion());
+        assertEquals(3, state.v2Store().index());
+    }
+
+    @Test
+    void v2WritesAreCheckedOnlyBeforeProposal() {
+        version("3.5.0");
+        Caller checked = compatibility.checkBeforeProposal(V2_WRITE, Caller.ANONYMOUS);
+        apply(new Command.RaiseAlarm(new Alarm(0xa, Alarm.NOSPACE)));
+        append(EntryType.NORMAL, CommandCodec.encode(1, V2_WRITE, checked));
+        apply(v2("POST", "/1/queue", "job"));
+
+        assertInstanceOf(V2Result.Found.class, state.v2Store().peek("/1/a"));
+        assertInstanceOf(V2Result.Found.class, state.v2Store().peek("/1/queue/%020d".formatted(4)));
+        var rejected =
+                assertThrows(
+                        EtcdException.class,
+                        () -> compatibility.checkBeforeProposal(V2_WRITE, Caller.ANONYMOUS));
+        assertEquals(EtcdError.NO_SPACE, rejected.error());
+    }
+
+    @Test
+    void v2StoreIsDisabledAfter35() {
+        version("3.5.0");
+        assertEquals(Optional.empty(), compatibility.incompatibility(V2_WRITE, Caller.ANONYMOUS));
+
+        version("3.6.0");
+        apply(add(0xb, false));
+
+        assertTrue(compatibility.incompatibility(V2_WRITE, Caller.ANONYMOUS).isPresent());
+        assertEquals(0, state.v2Store().index());
+        assertEquals(0, StateMachine.open(store).v2Store().index());
+    }
+
+    @Test
+    void readOnlyEntriesAreNoOps() {
+        StoreHash before = state.hash();
+        apply(InternalRaftRequest.newBuilder().setAlarm(AlarmRequest.getDefaultInstance()));
+        apply(InternalRaftRequest.newBuilder().setRange(RangeRequest.getDefaultInstance()));
+        apply(
+                InternalRaftRequest.newBuilder()
+                        .setDowngradeVersionTest(DowngradeVersionTestRequest.getDefaultInstance()));
+        apply(v2("QGET", "/1/a", ""));
+
+        assertEquals(before, state.hash());
+        assertEquals(5, state.applied().index());
+    }
+
+    @Test
+    void leaseTtlIsRaisedToMinimumOnApply() {
+        apply(new Command.LeaseGrant(7, 1));
+        assertEquals(2, state.lease(7).orElseThrow().ttl());
+    }
+
+    @Test
+    void learnerLimitIsEnforcedOnApply() {
+        version("3.5.0");
+        apply(add(0xb, true));
+        apply(add(0xc, true));
+        version("3.6.0");
+        apply(add(0xd, true));
+        apply(add(0xe, true));
+
+        assertEquals(List.of(0xaL, 0xbL, 0xdL), state.members().stream().map(Member::id).toList());
+    }
+
+    @Test
+    void onlyPlainPeerUrlsAreProposed() {
+        var plain = new Command.MemberUpdate(0xa, List.of("http://a-1.b:2380", "https://[::1]:1"));
+        assertEquals(Optional.empty(), compatibility.incompatibility(plain, Caller.ANONYMOUS));
+
+        List<String> socket = List.of("unix://peer:2380");
+        var add = new Command.MemberAdd(new Member(0xb, "", socket, List.of(), true));
+        assertTrue(compatibility.incompatibility(add, Caller.ANONYMOUS).isPresent());
+        assertTrue(
+                compatibility
+                        .incompatibility(new Command.MemberUpdate(0xa, socket), Caller.ANONYMOUS)
+                        .isPresent());
+    }
+
+    @Test
+    void onlyProposerExecutesTxnReadsBefore37() {
+        var write = new Command.PutOp(putCommand("k", "v"));
+        var read =
+                new Command.RangeOp(
+                        new RangeQuery(
+                                bytes("k"),
+                                new byte[0],
+                                0,
+                                0,
+                                RangeQuery.Order.NONE,
+                                RangeQuery.SortTarget.KEY,
+                                false,
+                                false,
+                                0,
+                                0,
+                                0,
+                                0));
+        var txn = new Command.Txn(List.of(), List.of(read, write), List.of(read));
+
+        version("3.6.0");
+        assertEquals(txn, compatibility.asApplied(txn, Caller.ANONYMOUS, true));
+        assertEquals(
+                new Command.Txn(List.of(), List.of(write), List.of()),
+                compatibility.asApplied(txn, Caller.ANONYMOUS, false));
+
+        version("3.7.0");
+        assertEquals(txn, compatibility.asApplied(txn, Caller.ANONYMOUS, false));
+    }
+
+    @Test
+    void grantReplacesTheFirstPermissionOfItsKeyOnly() {
+        apply(new AuthCommand.RoleAdd("r"));
+        apply(grant(Permission.READ, "a", "b"));
+        apply(grant(Permission.READ, "a", "c"));
+        apply(grant(Permission.READWRITE, "a", "b"));
+        apply(grant(Permission.READWRITE, "a", "c"));
+
+        var role = (Result.Permissions) state.apply(new AuthCommand.RoleGet("r"), state.applied());
+        assertEquals(
+                List.of(Permission.READWRITE, Permission.READ, Permission.READWRITE),
+                role.permissions().stream().map(Permission::type).toList());
+    }
+
+    @Test
+    void grantThatDependsOnGoSortOrderIsRejected() {
+        apply(new AuthCommand.RoleAdd("r"));
+        for (int i = 0; i < 13; i++) apply(grant(Permission.READ, "a", "b" + i));
+        Command again = grant(Permission.WRITE, "a", "b3");
+
+        assertTrue(compatibility.incompatibility(again, Caller.ANONYMOUS).isPresent());
+        assertStopsBefore("revoke the permission", () -> apply(again));
+    }
+
+    @Test
+    void nonUtf8NameStopsMemberOnlyIfItHasAnEffect() {
+        apply(new AuthCommand.UserAdd("root", "", true));
+        apply(new AuthCommand.UserGrantRole("root", "root"));
+        apply(new AuthCommand.Enable());
+        StoreHash before = state.hash();
+
+        apply(inLatin1(InternalRaftRequest.AUTH_USER_GET_FIELD_NUMBER, "root"));
+        apply(inLatin1(InternalRaftRequest.AUTH_ROLE_ADD_FIELD_NUMBER, ""));
+
+        assertEquals(before, state.hash());
+        assertStopsBefore(
+                "whose name is not UTF-8",
+                () -> apply(inLatin1(InternalRaftRequest.AUTH_ROLE_ADD_FIELD_NUMBER, "root")));
+    }
+
+    @Test
+    void unknownRequestStopsTheMember() {
+        assertStopsBefore(
+                "1400",
+                () ->
+                        apply(
+                                InternalRaftRequest.newBuilder()
+                                        .setUnknownFields(
+                                                UnknownFieldSet.newBuilder()
+                                                        .mergeVarintField(1400, 1)
+                                                        .build())));
+    }
+
+    @Test
+    void laterClusterVersionStopsTheMember() {
+        assertStopsBefore("3.8.0", () -> version("3.8.0"));
+    }
+
+    @Test
+    void plaintextPasswordFrom34StopsTheMember() {
+        var user = AuthUserAddRequest.newBuilder().setName("u").setPassword("p");
+        assertStopsBefore(
+                "etcd 3.4", () -> apply(InternalRaftRequest.newBuilder().setAuthUserAdd(user)));
+    }
+
+    @Test
+    void clusterVersionStaysAtOldestInitialMember() {
+        var lowest = new AtomicReference<>(Optional.<String>empty());
+        ClusterVersionMonitor monitor = versionMonitor(lowest::get);
+        monitor.updateIfNeeded();
+        assertEquals(Optional.of("3.0.0"), state.clusterVersion());
+
+        lowest.set(Optional.of("3.5.0"));
+        monitor.tick();
+        lowest.set(Optional.of("3.7.0"));
+        monitor.updateIfNeeded();
+        assertEquals(Optional.of("3.5.0"), state.clusterVersion());
+
+        state.setCompatibilityMode(Optional.empty());
+        monitor.updateIfNeeded();
+        assertEquals(Optional.of("3.7.0"), state.clusterVersion());
+    }
+
+    @Test
+    void downgradeLowersTheVersionButNotBelow35() {
+        version("3.6.0");
+        apply(new Command.Downgrade(new DowngradeInfo(true, "3.5.0")));
+        versionMonitor(Optional::empty).updateIfNeeded();
+
+        assertEquals(Optional.of("3.5.0"), state.clusterVersion());
+        assertTrue(
+                compatibility
+                        .incompatibility(
+                                new Command.Downgrade(new DowngradeInfo(true, "3.4.0")),
+                                Caller.ANONYMOUS)
+                        .isPresent());
+    }
+
+    @Test
+    void modeSwitchAppliesAndCompactsOldEntries() {
+        append(
+                EntryType.NORMAL,
+                CommandCodec.encode(1, new Command.LeaseGrant(7, 1), Caller.ANONYMOUS));
+        StateMachine restarted = StateMachine.open(store);
+
+        var change = new CompatibilityModeSwitch(log, restarted, Optional.empty());
+        change.drainOldMode();
+        change.enterNewMode();
+
+        assertEquals(2, restarted.lease(7).orElseThrow().ttl());
+        assertEquals(2, log.baseIndex());
+        assertEquals(
+                new CompatibilityMode(Optional.empty(), 2),
+                StateMachine.open(store).compatibilityMode());
+    }
+
+    private ClusterVersionMonitor versionMonitor(Supplier<Optional<String>> lowest) {
+        return new ClusterVersionMonitor(
+                state,
+                () -> true,
+                () -> false,
+                command -> {
+                    apply(command);
+                    return CompletableFuture.completedFuture(null);
+                },
+                () -> CompletableFuture.completedFuture(lowest.get()));
+    }
+
+    private void assertStopsBefore(String reason, Runnable entry) {
+        LogPosition before = state.applied();
+        var stop = assertThrows(StorageException.CorruptionException.class, entry::run);
+        assertInstanceOf(UnknownEffectException.class, stop.getCause());
+        assertTrue(stop.getMessage().contains(reason), stop.getMessage());
+        assertEquals(before, state.applied());
+    }
+
+    private static Command add(long id, boolean learner) {
+        return new Command.MemberAdd(
+                new Member(id, "", List.of("http://p" + id), List.of(), learner));
+    }
+
+    private static Command grant(int type, String key, String end) {
+        return new AuthCommand.RoleGrantPermission(
+                "r", Optional.of(new Permission(type, bytes(key), bytes(end))));
+    }
+
+    private static InternalRaftRequest.Builder inLatin1(int field, String caller) {
+        ByteString name = ByteString.copyFrom("Zoë", StandardCharsets.ISO_8859_1);
+        var request = UnknownFieldSet.newBuilder().mergeLengthDelimitedField(1, name).build();
+        var fields =
+                UnknownFieldSet.newBuilder()
+                        .mergeLengthDelimitedField(field, request.toByteString());
+        return InternalRaftRequest.newBuilder()
+                .setHeader(RequestHeader.newBuilder().setUsername(caller))
+                .setUnknownFields(fields.build());
+    }
+
+    private static Request.Builder v2(String method, String path, String value) {
+        return Request.newBuilder().setID(1).setMethod(method).setPath(path).setVal(value);
+    }
+
+    private void version(String version) {
+        apply(new Command.ClusterVersion(version));
+    }
+
+    private void apply(Command command) {
+        if (MembershipChangeCodec.isMembershipChange(command)) {
+            append(
+                    EntryType.CONF_CHANGE,
+                    ConfChangeCodec.encode(MembershipChangeCodec.toConfChange(1, command)));
+        } else {
+            append(EntryType.NORMAL, CommandCodec.encode(1, command, Caller.ANONYMOUS));
+        }
+        LogReplayer.replay(log, state, any -> true);
+    }
+
+    private void apply(MessageLite.Builder request) {
+        append(EntryType.NORMAL, request.build().toByteArray());
+        LogReplayer.replay(log, state, any -> true);
+    }
+
+    private void append(EntryType type, byte[] data) {
+        long index = log.lastIndex() + 1;
+        log.append(
+                        List.of(new LogEntry(index, 1, type.ordinal(), data)),
+                        new HardState(1, 0, index))
+                .join();
+    }
+}

@@ -1,0 +1,166 @@
+package io.quorate.engine.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.node.codec.RaftMessageCodec;
+import io.quorate.engine.node.metrics.NodeMetrics;
+import io.quorate.engine.node.peer.PeerHandler;
+import io.quorate.engine.node.raft.RaftEvent;
+import io.quorate.engine.node.storage.DiskSpaceMonitor;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.model.Member;
+import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.RejectionReason;
+import io.quorate.spi.transport.SnapshotBody;
+import io.quorate.spi.transport.Transport;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+
+@Timeout(60)
+final class PeerManagerTest {
+    /** Members that start together call each other while one is still being made. */
+    @Test
+    void peerThatConnectsDuringOpenIsDialedBack() throws Exception {
+        Peer caller = new Peer(2, List.of("http://member:2"));
+        CompletableFuture<Optional<RejectionReason>> admitted = new CompletableFuture<>();
+        RecordingTransport transport = new RecordingTransport();
+        try (StateMachine state =
+                StateMachine.open(new MemoryStorageProvider().openState(TestStorage.env(null)))) {
+            PeerManager peers =
+                    new PeerManager(
+                            new LogIdentity(7, 1),
+                            List.of("http://member:1"),
+                            state,
+                            event -> {},
+                            () -> {},
+                            new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
+                            new NodeMetrics(new MetricRegistry()).snapshots,
+                            () -> 0,
+                            (clusterId, self, handler) -> {
+                                Thread connecting =
+                                        Thread.ofPlatform()
+                                                .start(() -> {
+                                                    try {
+                                                        admitted.complete(handler.admit(caller));
+                                                    } catch (RuntimeException e) {
+                                                        admitted.completeExceptionally(e);
+                                                    }
+                                                });
+                                while (connecting.getState() != Thread.State.BLOCKED
+                                        && connecting.isAlive()) {
+                                    Thread.onSpinWait();
+                                }
+                                return transport;
+                            });
+            assertEquals(Optional.empty(), admitted.get(30, TimeUnit.SECONDS));
+            peers.update(List.of(new Member(2, "b", List.of("http://member:2"), List.of(), false)));
+            assertEquals(List.of(caller), transport.dialed);
+            peers.close();
+        }
+    }
+
+    @Test
+    void invalidMessagesDoNotReachRaft() throws Exception {
+        List<RaftEvent> events = new ArrayList<>();
+        List<PeerHandler> handlers = new ArrayList<>();
+        try (StateMachine state =
+                        StateMachine.open(
+                                new MemoryStorageProvider().openState(TestStorage.env(null)));
+                PeerManager _ =
+                        new PeerManager(
+                                new LogIdentity(7, 1),
+                                List.of("http://member:1"),
+                                state,
+                                events::add,
+                                () -> {},
+                                new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
+                                new NodeMetrics(new MetricRegistry()).snapshots,
+                                () -> 0,
+                                (clusterId, self, handler) -> {
+                                    handlers.add(handler);
+                                    return new RecordingTransport();
+                                })) {
+            PeerHandler handler = handlers.getFirst();
+            byte[] heartbeat = encode(MessageType.HEARTBEAT);
+            handler.onMessage(2, encode(MessageType.BEAT));
+            handler.onMessage(2, encode(MessageType.SNAP));
+            assertThrows(
+                    IOException.class,
+                    () -> handler.receiveSnapshot(2, heartbeat, InputStream.nullInputStream()));
+            assertEquals(List.of(), events);
+            handler.onMessage(2, heartbeat);
+            assertEquals(1, events.size());
+        }
+    }
+
+    private static byte[] encode(MessageType type) {
+        return RaftMessageCodec.encode(
+                new Message(
+                        type,
+                        1,
+                        2,
+                        1,
+                        0,
+                        0,
+                        List.of(),
+                        0,
+                        0,
+                        null,
+                        false,
+                        0,
+                        new byte[0],
+                        List.of()));
+    }
+
+    /** Knows whom it was told to dial. */
+    private static final class RecordingTransport implements Transport {
+        final List<Peer> dialed = new CopyOnWriteArrayList<>();
+
+        @Override
+        public void putPeer(Peer peer) {
+            dialed.add(peer);
+        }
+
+        @Override
+        public void removePeer(long memberId) {}
+
+        @Override
+        public void send(long to, byte[] message) {}
+
+        @Override
+        public CompletableFuture<Void> sendSnapshot(long to, byte[] header, SnapshotBody body) {
+            throw new AssertionError("nothing is to be sent");
+        }
+
+        @Override
+        public OptionalLong connectedSince(long memberId) {
+            return OptionalLong.empty();
+        }
+
+        @Override
+        public List<InetSocketAddress> addresses() {
+            return List.of();
+        }
+
+        @Override
+        public void close() {}
+    }
+}

@@ -1,0 +1,131 @@
+package io.quorate.engine.node;
+
+import static io.quorate.engine.node.TestMember.await;
+import static io.quorate.engine.node.TestMember.errorOf;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
+import io.quorate.engine.node.config.MaintenanceConfig.CompactionThrottle;
+import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.DowngradeInfo;
+import io.quorate.engine.state.model.EtcdError;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.time.Duration;
+import java.util.List;
+
+/** Quota, alarms and downgrade on a whole member. */
+class QuotaAndDowngradeTest {
+    private static final long QUOTA = 4096;
+
+    private final SimulatedLog log = new SimulatedLog();
+    private TestMember member = start(QUOTA, log);
+
+    private static TestMember start(long quota, SimulatedLog log) {
+        var maintenance =
+                new MaintenanceConfig(
+                        quota,
+                        new AutoCompaction.Off(),
+                        CorruptCheck.OFF,
+                        CompactionThrottle.DEFAULT,
+                        Duration.ofMillis(100));
+        var config = TestMember.CONFIG.with(maintenance);
+        return new TestMember(config, log, new SimulatedStore()).ready();
+    }
+
+    @AfterEach
+    void stop() {
+        member.close();
+    }
+
+    private Alarm localAlarm() {
+        return new Alarm(member.node.memberId(), Alarm.NOSPACE);
+    }
+
+    @Test
+    @Tag("SE-46")
+    @Tag("SE-48")
+    @Tag("SE-49")
+    @Tag("ME-35")
+    void putBeyondQuotaIsRejectedAndRaisesAlarm() {
+        await(member.put("k", "v"));
+        assertEquals(EtcdError.NO_SPACE, errorOf(member.put("big", "x".repeat((int) QUOTA))));
+        assertNull(member.get("big"));
+        assertEquals(List.of(localAlarm()), member.node.state().alarms());
+        String series =
+                "etcd_debugging_server_alarms{alarm_type=\"NOSPACE\",server_id=\""
+                        + Long.toHexString(member.node.memberId())
+                        + "\"} ";
+        assertTrue(member.metricsText().contains(series + "1\n"));
+
+        assertEquals(EtcdError.NO_SPACE, errorOf(member.put("k", "w")), "until it is cleared");
+        await(
+                member.node.propose(
+                        new Command.DeleteRange(TestMember.bytes("k"), new byte[0], false)));
+        assertNull(member.get("k"));
+        await(member.node.propose(new Command.ClearAlarm(localAlarm())));
+        assertTrue(member.metricsText().contains(series + "0\n"));
+        await(member.put("k", "w"));
+        assertNotNull(member.get("k"));
+    }
+
+    /** Puts that were proposed while there still was room grow the state together. */
+    @Test
+    @Tag("SE-47")
+    void putThatExceedsQuotaOnApplyIsStillApplied() {
+        log.stall();
+        var first = member.put("a", "x".repeat((int) QUOTA / 2));
+        var second = member.put("b", "x".repeat((int) QUOTA / 2));
+        log.release();
+        await(first);
+        assertEquals(EtcdError.NO_SPACE, errorOf(second));
+        assertEquals(List.of(localAlarm()), member.node.state().alarms());
+        assertNotNull(member.get("b"));
+    }
+
+    @Test
+    @Tag("SE-44")
+    void negativeQuotaDisablesLimit() {
+        member.close();
+        member = start(-1, new SimulatedLog());
+        await(member.put("big", "x".repeat((int) QUOTA)));
+        assertNotNull(member.get("big"));
+    }
+
+    @Test
+    @Tag("MA-20")
+    @Tag("MA-21")
+    @Tag("ME-17")
+    void downgradeLowersClusterVersionUntilCanceled() {
+        await(member.node.propose(new Command.Downgrade(new DowngradeInfo(true, "3.6.0"))));
+        await(member.put("k", "v"));
+        assertEquals("3.6.0", member.node.status().clusterVersion());
+        String text = member.metricsText();
+        assertTrue(text.contains("etcd_cluster_version{cluster_version=\"3.6\"} 1\n"), text);
+        assertTrue(text.contains("etcd_cluster_version{cluster_version=\"3.7\"} 0\n"), text);
+
+        await(member.node.propose(new Command.Downgrade(DowngradeInfo.NONE)));
+        await(member.put("k", "v"));
+        assertEquals("3.7.0", member.node.status().clusterVersion());
+    }
+
+    @Test
+    @Tag("FL-94")
+    void compactionPauseIsEightTimesStepDuration() {
+        CompactionThrottle throttle = new CompactionThrottle(1000, Duration.ofMillis(10));
+        assertEquals(10_000_000, throttle.pauseNanos(1_250_000, false));
+        assertEquals(24_000_000, throttle.pauseNanos(3_000_000, false));
+        assertEquals(0, new CompactionThrottle(1000, Duration.ZERO).pauseNanos(3_000_000, false));
+        assertEquals(10_000_000, throttle.pauseNanos(3_000_000, true), "the next one waits");
+    }
+}

@@ -1,0 +1,501 @@
+package io.quorate.engine.node;
+
+import static io.quorate.engine.node.TestCluster.until;
+import static io.quorate.engine.node.TestMember.await;
+import static io.quorate.engine.node.TestMember.bytes;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.backend.file.FileStorageProvider;
+import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.backend.xodus.XodusStorageProvider;
+import io.quorate.engine.node.TestCluster.Replica;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.state.watch.WatchEvent;
+import io.quorate.engine.state.watch.WatchMessage;
+import io.quorate.engine.state.watch.WatchQuery;
+import io.quorate.engine.state.watch.WatchStream;
+import io.quorate.spi.storage.ForwardingRaftLog;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Members that are so far behind that only a whole state helps them. */
+@Timeout(120)
+final class SnapshotIT {
+    /** The log is cut after so many entries, so that a follower soon needs a snapshot. */
+    private static final long SNAPSHOT_COUNT = 40;
+
+    @TempDir private Path directory;
+
+    /** etcd keeps 5,000 entries for members that are a bit behind. */
+    @Test
+    @Tag("RA-08")
+    void followerWithinCatchUpEntriesNeedsNoSnapshot() {
+        try (TestCluster cluster = TestCluster.withCatchUpEntries(3, SNAPSHOT_COUNT, 5000)) {
+            assertEquals(5000, NodeConfig.DEFAULT_CATCH_UP_ENTRIES);
+            Replica leader = cluster.leader();
+            Replica isolated = cluster.followers().getFirst();
+            cluster.network.isolate(isolated.id());
+            write(leader, "key", 4500);
+            cluster.network.rejoin(isolated.id());
+            assertEquals("value", isolated.get("key4499"));
+            assertEquals(0, cluster.network.snapshotsTo(isolated.id()));
+            isolateUntilLogCompacted(cluster, leader, isolated);
+            assertTrue(leader.log.lastIndex() - isolated.log.lastIndex() > 5000);
+            cluster.network.rejoin(isolated.id());
+            assertEquals("value", isolated.get("key299"));
+            until(() -> cluster.network.snapshotsTo(isolated.id()) > 0);
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    @Test
+    @Tag("RA-08")
+    void laggingFollowerReceivesSnapshotDuringWrites() {
+        try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
+            Replica leader = cluster.leader();
+            Replica isolated = cluster.followers().getFirst();
+            isolateUntilLogCompacted(cluster, leader, isolated);
+            AtomicBoolean done = new AtomicBoolean();
+            CompletableFuture<Integer> writer =
+                    CompletableFuture.supplyAsync(() -> writeUntil(done, leader));
+            cluster.network.rejoin(isolated.id());
+            until(() -> isolated.log.baseIndex() > 0);
+            done.set(true);
+            int written = writer.join();
+            assertEquals("value", isolated.get("more" + (written - 1)));
+            assertEquals("value", isolated.get("key0"));
+            assertTrue(cluster.network.snapshotsTo(isolated.id()) > 0);
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    @Test
+    @Tag("T17")
+    void consecutiveSnapshotsReplaceStateDuringCompaction() {
+        try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
+            Replica leader = cluster.leader();
+            Replica isolated = cluster.followers().getFirst();
+            for (int round = 1; round <= 2; round++) {
+                isolateUntilLogCompacted(cluster, leader, isolated);
+                // Both of them have rows to remove while the state goes from one to the other.
+                leader.node.propose(new Command.Compact(leader.revision() - 10, false));
+                long previousIndex = isolated.log.baseIndex();
+                cluster.network.rejoin(isolated.id());
+                leader.node.propose(new Command.Compact(leader.revision() - 5, false));
+                until(() -> isolated.log.baseIndex() > previousIndex);
+                assertTrue(cluster.network.snapshotsTo(isolated.id()) >= round);
+            }
+            assertEquals("value", isolated.get("key299"));
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    private static int writeUntil(AtomicBoolean done, Replica leader) {
+        int written = 0;
+        while (!done.get() || written == 0) {
+            await(leader.put("more" + written++, "value"));
+        }
+        return written;
+    }
+
+    /** Cuts a member off until the leader's log does not reach back to it any more. */
+    private static void isolateUntilLogCompacted(
+            TestCluster cluster, Replica leader, Replica isolated) {
+        cluster.network.isolate(isolated.id());
+        long previousIndex = isolated.log.lastIndex();
+        write(leader, "key", 300);
+        int more = 0;
+        while (leader.log.baseIndex() <= previousIndex) {
+            write(leader, "extra" + more++, 20);
+        }
+    }
+
+    private static void write(Replica to, String prefix, int count) {
+        List<CompletableFuture<Result>> writes = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            writes.add(to.put(prefix + i, "value"));
+            if (i % 20 == 19) {
+                // Several units, not one.
+                writes.forEach(TestMember::await);
+            }
+        }
+        writes.forEach(TestMember::await);
+    }
+
+    @Test
+    @Tag("T24")
+    void snapshotsBetweenAllBackendsYieldSameHash() {
+        List<StorageProvider> plugins =
+                List.of(
+                        new MemoryStorageProvider(),
+                        new FileStorageProvider(),
+                        new XodusStorageProvider());
+        try (TestCluster cluster = TestCluster.unstarted(3, SNAPSHOT_COUNT)) {
+            for (int i = 0; i < 3; i++) {
+                StorageProvider plugin = plugins.get(i);
+                cluster.start(
+                        String.valueOf((char) ('a' + i)), plugin, directory.resolve(plugin.name()));
+            }
+            cluster.awaitReady();
+            for (String sender : List.of("a", "b", "c")) {
+                Replica leader = makeLeader(cluster, sender);
+                await(leader.node.propose(new Command.LeaseGrant(sender.charAt(0), 1000)));
+                for (Replica follower : cluster.followers()) {
+                    int before = cluster.network.snapshotsTo(follower.id());
+                    isolateUntilLogCompacted(cluster, leader, follower);
+                    await(leader.node.propose(new Command.Compact(leader.revision() - 5, true)));
+                    cluster.network.rejoin(follower.id());
+                    assertTrue(cluster.hashesMatch());
+                    assertTrue(cluster.network.snapshotsTo(follower.id()) > before);
+                }
+            }
+            // What the file-based ones hold survives them.
+            long hash = cluster.replicas.get("a").node.state().hashKv(0).hash();
+            for (int i = 1; i < 3; i++) {
+                String name = String.valueOf((char) ('a' + i));
+                cluster.replicas.get(name).close();
+                StorageProvider plugin = plugins.get(i);
+                Replica restarted = cluster.start(name, plugin, directory.resolve(plugin.name()));
+                await(restarted.node.ready());
+                assertTrue(cluster.hashesMatch());
+                assertEquals(hash, restarted.node.state().hashKv(0).hash());
+                assertEquals(3, restarted.node.leases().size());
+            }
+        }
+    }
+
+    private static Replica makeLeader(TestCluster cluster, String name) {
+        Replica target = cluster.replicas.get(name);
+        Replica leader = cluster.leader();
+        if (leader != target) {
+            await(leader.node.moveLeader(target.id()));
+        }
+        until(() -> cluster.leader() == target);
+        return target;
+    }
+
+    @Test
+    void recoversFromCrashBetweenInstallAndLogReset() {
+        var files = new FileStorageProvider();
+        try (TestCluster cluster = TestCluster.unstarted(3, SNAPSHOT_COUNT)) {
+            cluster.start("a", TestCluster.memory(), null);
+            cluster.start("b", TestCluster.memory(), null);
+            var log = new FailOnResetLog(TestCluster.log(files, directory));
+            Replica victim = cluster.start("c", log, TestCluster.state(files, directory));
+            cluster.awaitReady();
+            Replica leader = makeLeader(cluster, "a");
+            isolateUntilLogCompacted(cluster, leader, victim);
+            cluster.network.rejoin(victim.id());
+            assertInstanceOf(StorageException.FatalException.class, await(victim.failure));
+            long logEnd = log.lastIndex();
+            victim.close();
+            Replica restarted = cluster.start("c", files, directory);
+            assertTrue(restarted.log.baseIndex() > logEnd, "the log begins behind the snapshot");
+            await(restarted.node.ready());
+            assertEquals("value", restarted.get("key299"));
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    @Test
+    void interruptedSnapshotIsDiscardedAndResent() {
+        try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
+            Replica leader = cluster.leader();
+            Replica isolated = cluster.followers().getFirst();
+            await(leader.put("old", "value"));
+            assertEquals("value", isolated.get("old"));
+            cluster.network.failSnapshots(isolated.id(), 2);
+            isolateUntilLogCompacted(cluster, leader, isolated);
+            cluster.network.rejoin(isolated.id());
+            until(() -> cluster.network.snapshotsTo(isolated.id()) >= 2);
+            assertEquals("value", isolated.getLocally("old"));
+            until(() -> isolated.getLocally("key299") != null);
+            assertEquals(3, cluster.network.snapshotsTo(isolated.id()));
+            assertFalse(isolated.failure.isDone());
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    @Test
+    @Tag("T17")
+    void logIsNotCompactedDuringSnapshotTransfer() {
+        try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
+            Replica leader = cluster.leader();
+            Replica isolated = cluster.followers().getFirst();
+            CountDownLatch latch = new CountDownLatch(1);
+            cluster.network.holdSnapshots(isolated.id(), latch);
+            isolateUntilLogCompacted(cluster, leader, isolated);
+            cluster.network.rejoin(isolated.id());
+            until(() -> cluster.network.snapshotsTo(isolated.id()) == 1);
+            long base = leader.log.baseIndex();
+            write(leader, "later", 300);
+            assertEquals(base, leader.log.baseIndex());
+            latch.countDown();
+            assertEquals("value", isolated.get("later299"));
+            assertEquals(1, cluster.network.snapshotsTo(isolated.id()), "entries did the rest");
+            int more = 0;
+            while (leader.log.baseIndex() == base) {
+                write(leader, "extra" + more++, 20);
+            }
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    @Test
+    @Tag("ME-16")
+    @Tag("ME-29")
+    @Tag("ME-30")
+    @Tag("ME-34")
+    void senderAndReceiverUpdateSnapshotMetrics() {
+        try (TestCluster cluster = TestCluster.unstarted(3, SNAPSHOT_COUNT)) {
+            SimulatedStore state = new SimulatedStore();
+            cluster.start("a", TestCluster.memory(), null);
+            cluster.start("b", TestCluster.memory(), null);
+            Replica isolated =
+                    cluster.start("c", TestCluster.log(TestCluster.memory(), null), state);
+            cluster.awaitReady();
+            Replica leader = makeLeader(cluster, "a");
+            String to = "{To=\"" + Long.toHexString(isolated.id()) + "\"}";
+            String from = "{From=\"" + Long.toHexString(leader.id()) + "\"}";
+            cluster.network.failSnapshots(isolated.id(), 1);
+            isolateUntilLogCompacted(cluster, leader, isolated);
+            state.stallInstalls();
+            cluster.network.rejoin(isolated.id());
+            until(() -> isolated.metric("etcd_server_snapshot_apply_in_progress_total") == 1);
+            assertEquals(1, leader.metric("etcd_network_snapshot_send_failures" + to));
+            assertEquals(1, isolated.metric("etcd_network_snapshot_receive_failures" + from));
+            assertEquals(1, leader.metric("etcd_network_snapshot_send_inflights_total" + to));
+            assertEquals(
+                    1, isolated.metric("etcd_network_snapshot_receive_inflights_total" + from));
+            assertEquals(0, isolated.metric("etcd_snap_db_save_total_duration_seconds_count"));
+            state.release();
+            until(() -> leader.metric("etcd_network_snapshot_send_success" + to) == 1);
+            until(() -> isolated.metric("etcd_network_snapshot_receive_success" + from) == 1);
+            assertEquals(0, leader.metric("etcd_network_snapshot_send_inflights_total" + to));
+            assertEquals(
+                    0, isolated.metric("etcd_network_snapshot_receive_inflights_total" + from));
+            String seconds = "_total_duration_seconds_count";
+            // Told one after the other.
+            until(() -> leader.metric("etcd_network_snapshot_send" + seconds + to) == 1);
+            until(() -> isolated.metric("etcd_network_snapshot_receive" + seconds + from) == 1);
+            until(() -> isolated.metric("etcd_snap_db_save_total_duration_seconds_count") == 1);
+            until(() -> isolated.metric("etcd_snap_db_fsync_duration_seconds_count") == 1);
+            until(() -> isolated.metric("etcd_server_snapshot_apply_in_progress_total") == 0);
+            // Of its own checkpoints.
+            double saved = leader.metric("etcd_debugging_snap_save_total_duration_seconds_count");
+            assertTrue(saved > 0);
+            assertTrue(leader.metric("etcd_snap_fsync_duration_seconds_count") >= saved);
+            assertTrue(
+                    leader.metric("etcd_debugging_snap_save_marshalling_duration_seconds_count")
+                            >= saved);
+        }
+    }
+
+    @Test
+    void snapshotFromDeposedLeaderIsHarmless() {
+        try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
+            Replica leader = cluster.leader();
+            Replica isolated = cluster.followers().getFirst();
+            Replica transferee = cluster.followers().getLast();
+            CountDownLatch latch = new CountDownLatch(1);
+            cluster.network.holdSnapshots(isolated.id(), latch);
+            isolateUntilLogCompacted(cluster, leader, isolated);
+            cluster.network.rejoin(isolated.id());
+            until(() -> cluster.network.snapshotsTo(isolated.id()) == 1);
+            await(leader.node.moveLeader(transferee.id()));
+            write(transferee, "later", 300);
+            latch.countDown();
+            assertEquals("value", isolated.get("later299"));
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    @Test
+    void pendingConfChangeDoesNotOverrideSnapshotMembership() {
+        try (TestCluster cluster = TestCluster.unstarted(3, SNAPSHOT_COUNT)) {
+            SimulatedStore store = new SimulatedStore();
+            cluster.start("a", TestCluster.memory(), null);
+            cluster.start("b", TestCluster.memory(), null);
+            Replica slow = cluster.start("c", new SimulatedLog(), store);
+            cluster.awaitReady();
+            Replica leader = makeLeader(cluster, "a");
+            assertTrue(cluster.hashesMatch());
+            store.stall();
+            Member learner = leader.add("http://member:200", true);
+            // It has the change, committed, and cannot finish to apply it.
+            until(() ->
+                    await(slow.node.raftStatus()).hardState().commit()
+                            >= leader.node.committedIndex());
+            isolateUntilLogCompacted(cluster, leader, slow);
+            await(leader.node.reconfigure(new Command.MemberRemove(learner.id())));
+            write(leader, "later", 100);
+            cluster.network.rejoin(slow.id());
+            until(() ->
+                    await(slow.node.raftStatus()).hardState().commit() > leader.log.baseIndex());
+            store.release();
+            assertEquals("value", slow.get("later99"));
+            assertEquals(List.of(), await(slow.node.raftStatus()).conf().learners());
+            assertEquals(
+                    await(leader.node.raftStatus()).conf().voters(),
+                    await(slow.node.raftStatus()).conf().voters());
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    @Test
+    @Tag("T6")
+    @Tag("WA-34")
+    void watchesOfAFollowerMissNothingAcrossASnapshot() {
+        try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
+            Replica leader = cluster.leader();
+            Replica isolated = cluster.followers().getFirst();
+            Semaphore notifications = new Semaphore(0);
+            try (WatchStream stream =
+                    isolated.node.state().watches().streamCount(notifications::release)) {
+                stream.create(1, WatchQuery.range(bytes("key"), bytes("kez"), 1));
+                stream.create(2, WatchQuery.range(bytes("key"), bytes("kez"), 0));
+                await(leader.put("key-first", "value"));
+                isolateUntilLogCompacted(cluster, leader, isolated);
+                cluster.network.rejoin(isolated.id());
+                assertEquals("value", isolated.get("key299"));
+                await(leader.put("key-last", "value"));
+                for (long id = 1; id <= 2; id++) {
+                    stream.requestProgress(id);
+                }
+                List<Long> all = revisions(leader, "key", "kez");
+                assertEquals(302, all.size());
+                assertEquals(
+                        List.of(all, all), receivedRevisions(stream, notifications, all.getLast()));
+            }
+        }
+    }
+
+    @Test
+    void watchIsCanceledWhenSnapshotIsCompactedPastIt() throws InterruptedException {
+        try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
+            Replica leader = cluster.leader();
+            Replica isolated = cluster.followers().getFirst();
+            await(leader.put("key", "value"));
+            assertEquals("value", isolated.get("key"));
+            Semaphore notifications = new Semaphore(0);
+            try (WatchStream stream =
+                    isolated.node.state().watches().streamCount(notifications::release)) {
+                stream.create(1, WatchQuery.key(bytes("key"), 0));
+                isolateUntilLogCompacted(cluster, leader, isolated);
+                long compacted = leader.revision();
+                await(leader.node.propose(new Command.Compact(compacted, true)));
+                write(leader, "later", 100);
+                cluster.network.rejoin(isolated.id());
+                WatchMessage last = null;
+                while (!(last instanceof WatchMessage.Compacted)) {
+                    last = stream.next();
+                    if (last == null) {
+                        notifications.acquire();
+                    }
+                }
+                assertEquals(new WatchMessage.Compacted(1, compacted), last);
+            }
+        }
+    }
+
+    /** The revisions that each of two watches told, up to the last one. */
+    private static List<List<Long>> receivedRevisions(
+            WatchStream stream, Semaphore notifications, long last) {
+        List<List<Long>> seen = List.of(new ArrayList<>(), new ArrayList<>());
+        while (seen.stream().anyMatch(each -> each.isEmpty() || each.getLast() < last)) {
+            WatchMessage message = stream.next();
+            if (message == null) {
+                notifications.acquireUninterruptibly();
+            } else if (message instanceof WatchMessage.Events events) {
+                for (WatchEvent event : events.events()) {
+                    seen.get((int) events.watchId() - 1).add(event.revision());
+                }
+            }
+        }
+        return seen;
+    }
+
+    private static List<Long> revisions(Replica replica, String from, String to) {
+        return replica.range(from, to).stream().map(kv -> kv.modRevision()).sorted().toList();
+    }
+
+    @Test
+    @Tag("LE-05")
+    void leasesFromSnapshotExpireWhenReceiverLeads() {
+        try (TestCluster cluster = TestCluster.of(3, SNAPSHOT_COUNT)) {
+            Replica leader = cluster.leader();
+            Replica isolated = cluster.followers().getFirst();
+            cluster.network.isolate(isolated.id());
+            await(leader.node.propose(new Command.LeaseGrant(77, 2)));
+            await(leader.node.propose(new Command.LeaseGrant(78, 1000)));
+            await(
+                    leader.node.propose(
+                            new Command.Put(bytes("short"), bytes("x"), 77, false, false, false)));
+            await(
+                    leader.node.propose(
+                            new Command.Put(bytes("long"), bytes("x"), 78, false, false, false)));
+            isolateUntilLogCompacted(cluster, leader, isolated);
+            cluster.network.rejoin(isolated.id());
+            assertEquals("value", isolated.get("key299"));
+            await(leader.node.moveLeader(isolated.id()));
+            assertTrue(await(isolated.node.leaseTimeToLive(78)).isPresent());
+            until(() -> isolated.getLocally("short") == null);
+            assertEquals("x", isolated.get("long"));
+            assertEquals(List.of(78L), isolated.node.leases());
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    @Test
+    void newLearnerReceivesSnapshotAndIsPromoted() {
+        try (TestCluster cluster = TestCluster.of(1, SNAPSHOT_COUNT)) {
+            Replica leader = cluster.leader();
+            write(leader, "key", 300);
+            Member added = leader.add("http://member:200", true);
+            Replica joined =
+                    cluster.join(
+                            added, "z", new FileStorageProvider(), directory.resolve("joined"));
+            await(joined.node.ready());
+            assertEquals("value", joined.get("key299"));
+            assertTrue(cluster.network.snapshotsTo(joined.id()) > 0);
+            await(leader.node.reconfigure(new Command.MemberPromote(added.id())));
+            until(() -> !joined.node.status().learner());
+            await(leader.node.moveLeader(joined.id()));
+            await(joined.put("last", "value"));
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    /** A log whose disk is gone at the moment when a snapshot is in place. */
+    private static final class FailOnResetLog extends ForwardingRaftLog {
+        private FailOnResetLog(RaftLog log) {
+            super(log);
+        }
+
+        @Override
+        public void reset(long index, long term) {
+            throw new StorageException.FatalException("crash", null);
+        }
+    }
+}

@@ -1,0 +1,148 @@
+package io.quorate.engine.node.codec;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.node.TestStorage;
+import io.quorate.engine.node.snapshot.SnapshotStreamCodec;
+import io.quorate.engine.raft.protocol.ConfState;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.raft.protocol.Snapshot;
+import io.quorate.engine.state.command.AuthCommand;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.Permission;
+import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.v2store.V2Command;
+import io.quorate.fuzz.FuzzTarget;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageException;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Fuzz targets for the messages, log entries and snapshots that peers send. */
+class CodecFuzzTest {
+    private static final byte[] KEY = {'k'};
+    private static final byte[] NONE = {};
+
+    @FuzzTarget(rejects = IllegalArgumentException.class, saveGenerated = false)
+    void message(byte[] input) {
+        byte[] encoded = RaftMessageCodec.encode(RaftMessageCodec.decode(input));
+        assertArrayEquals(
+                encoded,
+                assertDoesNotThrow(
+                        () -> RaftMessageCodec.encode(RaftMessageCodec.decode(encoded))));
+    }
+
+    static List<byte[]> messageSeeds() {
+        var entry = new Entry(2, 4, EntryType.NORMAL, NONE);
+        var snapshot = new Snapshot(9, 2, ConfState.ofVoters(List.of(1L, 2L)), NONE);
+        return List.of(
+                encode(MessageType.APP, List.of(entry), null),
+                encode(MessageType.SNAP, List.of(), snapshot));
+    }
+
+    private static byte[] encode(MessageType type, List<Entry> entries, Snapshot snapshotOrNull) {
+        return RaftMessageCodec.encode(
+                new Message(
+                        type,
+                        1,
+                        2,
+                        2,
+                        2,
+                        3,
+                        entries,
+                        3,
+                        0,
+                        snapshotOrNull,
+                        false,
+                        0,
+                        KEY,
+                        List.of()));
+    }
+
+    @FuzzTarget(
+            rejects = {
+                InvalidProtocolBufferException.class,
+                IllegalArgumentException.class,
+                StorageException.CorruptionException.class
+            },
+            saveGenerated = false)
+    void command(byte[] input) throws InvalidProtocolBufferException {
+        CommandCodec.requestId(input);
+        CommandCodec.Request request = CommandCodec.decode(input);
+        if (!request.hasEffect()) return;
+        byte[] encoded = CommandCodec.encode(1, request.command(), request.caller());
+        CommandCodec.Request decoded = assertDoesNotThrow(() -> CommandCodec.decode(encoded));
+        assertArrayEquals(encoded, CommandCodec.encode(1, decoded.command(), decoded.caller()));
+    }
+
+    static List<byte[]> commandSeeds() {
+        var put = new Command.Put(KEY, KEY, 7, true, false, false);
+        var compare =
+                new Command.Compare(KEY, NONE, Command.Target.MOD, Command.Relation.LESS, 5, NONE);
+        var range = new Command.RangeOp(RangeQuery.single(KEY));
+        var inner = new Command.Txn(List.of(), List.of(range), List.of());
+        return Stream.<Command>of(
+                        put,
+                        new Command.DeleteRange(KEY, NONE, true),
+                        new Command.Txn(
+                                List.of(compare),
+                                List.of(new Command.PutOp(put)),
+                                List.of(new Command.TxnOp(inner))),
+                        new Command.LeaseGrant(7, 60),
+                        new Command.LeaseCheckpoint(List.of(new Command.Checkpoint(7, 30))),
+                        new Command.MemberAttributes(1, "a", List.of("http://a:2379")),
+                        new Command.RaiseAlarm(new Alarm(1, Alarm.NOSPACE)),
+                        new Command.V2Write(new V2Command.Set("/1/a", "b", false, 0, false, 1)),
+                        new AuthCommand.UserAdd("alice", "", true),
+                        new AuthCommand.RoleGrantPermission(
+                                "reader", Optional.of(new Permission(0, KEY, NONE))))
+                .map(command -> CommandCodec.encode(1, command, new Caller("root", 2)))
+                .toList();
+    }
+
+    @FuzzTarget(rejects = IOException.class)
+    void snapshotStream(byte[] input) throws IOException {
+        try (StateStore store = new MemoryStorageProvider().openState(TestStorage.env(null));
+                SnapshotInstaller install = store.beginInstall(new LogPosition(1, 1))) {
+            SnapshotStreamCodec.read(new ByteArrayInputStream(input), install);
+            install.commit();
+            assertArrayEquals(input, stream(store));
+        }
+    }
+
+    static List<byte[]> snapshotStreamSeeds() throws IOException {
+        try (StateStore store = new MemoryStorageProvider().openState(TestStorage.env(null));
+                SnapshotInstaller install = store.beginInstall(new LogPosition(1, 1))) {
+            install.put(Keyspaces.KEY, KEY, KEY);
+            install.put(Keyspaces.V2_NODES, KEY, NONE);
+            install.commit();
+            return List.of(stream(store));
+        }
+    }
+
+    private static byte[] stream(StateStore store) throws IOException {
+        var out = new ByteArrayOutputStream();
+        try (ReadView view = store.view()) {
+            SnapshotStreamCodec.write(view, out);
+        }
+        return out.toByteArray();
+    }
+}

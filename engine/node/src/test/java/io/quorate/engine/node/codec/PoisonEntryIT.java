@@ -1,0 +1,393 @@
+package io.quorate.engine.node.codec;
+
+import static io.quorate.engine.node.TestMember.await;
+import static io.quorate.engine.node.TestMember.bytes;
+import static io.quorate.engine.node.TestMember.errorOf;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.backend.file.FileStorageProvider;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.SimulatedLog;
+import io.quorate.engine.node.SimulatedStore;
+import io.quorate.engine.node.TestCluster;
+import io.quorate.engine.node.TestMember;
+import io.quorate.engine.node.apply.LogReplayer;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.raft.confchange.ConfChange;
+import io.quorate.engine.raft.confchange.ConfChangeCodec;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.command.AuthCommand;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.membership.MemberJson;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.DowngradeInfo;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.v2store.V2Command;
+import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.WriteBatch;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Invalid content stays out of the log, and does not stop a member that already has it there. */
+@Timeout(120)
+final class PoisonEntryIT {
+    private static final String LONG_NAME = "é".repeat(16_384) + "x";
+    private static final StorageProvider FILE = new FileStorageProvider();
+
+    @TempDir Path directory;
+
+    /** Commands that must not be proposed, with the error for each. */
+    private static Map<Command, EtcdError> invalidCommands() {
+        Map<Command, EtcdError> invalid = new LinkedHashMap<>();
+        for (List<String> urls :
+                List.of(
+                        List.<String>of(),
+                        List.of("127.0.0.1:9"),
+                        List.of("http://a:1", "http://b"),
+                        List.of("http://a:65536"))) {
+            invalid.put(add(9, urls, true), EtcdError.BAD_MEMBER_URLS);
+            invalid.put(new Command.MemberUpdate(9, urls), EtcdError.BAD_MEMBER_URLS);
+        }
+        for (long id : new long[] {0, -1, -2}) {
+            invalid.put(add(id, List.of("http://a:1"), true), EtcdError.RESERVED_MEMBER_ID);
+        }
+        invalid.put(new AuthCommand.RoleAdd(LONG_NAME), EtcdError.NAME_TOO_LONG);
+        invalid.put(new AuthCommand.UserAdd(LONG_NAME, "", true), EtcdError.NAME_TOO_LONG);
+        invalid.put(TestMember.putCommand("", "v"), EtcdError.KEY_NOT_PROVIDED);
+        invalid.put(txn(new Command.EmptyOp()), EtcdError.KEY_NOT_FOUND);
+        invalid.put(nested(CommandCodec.MAX_TXN_DEPTH + 1), EtcdError.TOO_MANY_OPS);
+        invalid.put(new Command.ClusterVersion("three"), EtcdError.MALFORMED_VERSION);
+        invalid.put(
+                new Command.Downgrade(new DowngradeInfo(true, "3.x")), EtcdError.MALFORMED_VERSION);
+        invalid.put(set("/2/users" + "/n".repeat(1000), ""), EtcdError.PATH_TOO_LONG);
+        invalid.put(set("/1/" + "n".repeat(8192), ""), EtcdError.PATH_TOO_LONG);
+        return invalid;
+    }
+
+    @Test
+    void invalidCommandIsRejectedBeforeItIsLogged() {
+        try (var member = new TestMember(new SimulatedLog(), new SimulatedStore()).ready()) {
+            long index = member.node.committedIndex();
+
+            invalidCommands()
+                    .forEach((command, error) ->
+                            assertEquals(error, errorOf(member.node.propose(command))));
+            assertEquals(
+                    EtcdError.UNPAIRED_SURROGATE,
+                    errorOf(member.node.propose(set("/1/k", "a\ud800"))));
+
+            assertEquals(index, member.node.committedIndex());
+        }
+    }
+
+    @Test
+    void commandsAtTheLimitsAreAppliedByAllMembers() {
+        try (var cluster = TestCluster.of(3)) {
+            Node follower = cluster.followers().getFirst().node;
+
+            await(follower.propose(new AuthCommand.RoleAdd("é".repeat(16_384))));
+            await(follower.propose(set("/1" + "/n".repeat(1000), "😀")));
+            await(follower.propose(set("/1/" + "m".repeat(8191), "")));
+            await(follower.propose(nested(CommandCodec.MAX_TXN_DEPTH)));
+
+            assertTrue(cluster.hashesMatch());
+        }
+    }
+
+    @Test
+    void leaderDropsInvalidForwardedProposalsAndKeepsTheRest() {
+        try (var cluster = TestCluster.of(3)) {
+            TestCluster.Replica leader = cluster.leader();
+            TestCluster.Replica follower = cluster.followers().getFirst();
+            cluster.stopTicks();
+            await(leader.put("before", "v"));
+            long index = leader.node.committedIndex();
+            List<Entry> entries = new ArrayList<>(malformedEntries());
+            invalidCommands().keySet().forEach(command -> entries.add(entry(command)));
+            // A request of a later release, and a joint configuration change.
+            entries.add(new Entry(0, 0, EntryType.NORMAL, new byte[] {(byte) 0x82, 0x7d, 0}));
+            entries.add(new Entry(0, 0, EntryType.CONF_CHANGE_V2, new byte[0]));
+            entries.add(entry(TestMember.putCommand("valid", "v")));
+
+            forward(cluster, follower, leader, List.of());
+            forward(cluster, follower, leader, entries);
+
+            TestCluster.until(() -> leader.getLocally("valid") != null || leader.failure.isDone());
+            assertFalse(leader.failure.isDone(), () -> leader.failure.join().toString());
+            assertEquals(index + 1, leader.node.committedIndex());
+            cluster.resumeTicks();
+        }
+    }
+
+    @Test
+    void malformedCommittedEntriesAreNoOps() {
+        List<Entry> entries = new ArrayList<>(malformedEntries());
+        entries.add(entry(txn(new Command.PutOp(put("partial")), new Command.EmptyOp())));
+        entries.add(entry(new Command.ClusterVersion("three")));
+        entries.add(entry(new Command.Downgrade(new DowngradeInfo(true, "3.x"))));
+        entries.add(entry(new Command.V2Write(new V2Command.Expire(Long.MAX_VALUE))));
+        commit(entries);
+
+        try (RaftLog log = TestCluster.log(FILE, directory);
+                StateStore store = TestCluster.state(FILE, directory);
+                StateMachine state = StateMachine.open(store)) {
+            var before = state.hash();
+            assertEquals(1, LogReplayer.finalMembers(log, state).size());
+            LogReplayer.replay(log, state, command -> true);
+            assertEquals(log.lastIndex(), state.applied().index());
+            assertEquals(before, state.hash());
+        }
+        commit(entries);
+        try (var cluster = start()) {
+            TestCluster.Replica member = cluster.leader();
+            await(member.put("after", "v"));
+            assertNull(member.get("partial"));
+            assertEquals(1, member.node.state().members().size());
+        }
+    }
+
+    /** The second start finds the record in the state store instead of the log. */
+    @ParameterizedTest
+    @ValueSource(strings = {"", "127.0.0.1:9", "http://127.0.0.1:9 ", "http://a b:9"})
+    void memberStartsWithInvalidPeerUrlInItsLogAndRecordCanBeRepaired(String url) {
+        List<String> urls = url.isEmpty() ? List.of() : List.of(url);
+        commit(
+                List.of(
+                        entry(add(8, urls, true)),
+                        entry(add(9, List.of("http://nine:1"), true)),
+                        entry(new Command.MemberRemove(8)),
+                        entry(new Command.MemberUpdate(9, urls))));
+        start().close();
+
+        try (var cluster = start()) {
+            Node node = cluster.leader().node;
+            assertEquals(urls, node.state().members().getFirst().peerUrls());
+            await(node.reconfigure(new Command.MemberUpdate(9, List.of("http://nine:2"))));
+            assertEquals(List.of("http://nine:2"), node.state().members().getFirst().peerUrls());
+            await(node.reconfigure(new Command.MemberRemove(9)));
+        }
+    }
+
+    @Test
+    void forceNewClusterRemovesVoterWithInvalidPeerUrl() {
+        commit(List.of(entry(add(9, List.of(), false))));
+
+        try (var cluster = unstarted()) {
+            TestCluster.Replica member = cluster.startForced("a", FILE, directory);
+            await(member.put("after", "v"));
+            assertEquals(1, member.node.state().members().size());
+        }
+    }
+
+    @Test
+    void twoVotersKeepTheirQuorumWhenOneHasNoValidPeerUrl() {
+        try (var cluster = TestCluster.unstarted(2, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+            long id = cluster.start("a", FILE, directory.resolve("a")).id();
+            cluster.start("b", FILE, directory.resolve("b"));
+            cluster.awaitReady();
+            List.copyOf(cluster.replicas.values()).forEach(TestCluster.Replica::close);
+            for (String name : List.of("a", "b")) {
+                try (StateStore store = TestCluster.state(FILE, directory.resolve(name));
+                        StateMachine state = StateMachine.open(store)) {
+                    state.apply(new Command.MemberUpdate(id, List.of()), state.applied());
+                    await(state.commit(StateStore.Durability.SYNC));
+                }
+                cluster.start(name, FILE, directory.resolve(name));
+            }
+            cluster.awaitReady();
+
+            await(
+                    cluster.leader()
+                            .node
+                            .reconfigure(new Command.MemberUpdate(id, List.of("http://a:1"))));
+        }
+    }
+
+    @Test
+    void overlongRoleOfAnEarlierReleaseIsAppliedAndCanBeDeleted() {
+        commit(List.of(entry(new AuthCommand.RoleAdd(LONG_NAME))));
+
+        try (var cluster = start()) {
+            Node node = cluster.leader().node;
+            assertEquals(List.of(LONG_NAME), node.state().auth().roleNames());
+            await(node.propose(new AuthCommand.RoleDelete(LONG_NAME)));
+            assertEquals(List.of(), node.state().auth().roleNames());
+        }
+    }
+
+    /** Each entry has a few bytes and rewrites 1 MiB. Storage plugins promise 64 MiB per batch. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void replayOfSmallEntriesThatRewriteALargeValueCommitsBoundedBatches(boolean offline) {
+        byte[] key = bytes("large");
+        List<Entry> entries = new ArrayList<>();
+        entries.add(entry(new Command.Put(key, new byte[1 << 20], 0, false, false, false)));
+        entries.addAll(
+                Collections.nCopies(
+                        70, entry(new Command.Put(key, new byte[0], 0, false, true, false))));
+        commit(entries);
+        var largest = new AtomicLong();
+        StateStore store = withBatchSizeTracking(TestCluster.state(FILE, directory), largest);
+        RaftLog log = TestCluster.log(FILE, directory);
+
+        if (offline) {
+            try (log;
+                    store;
+                    StateMachine state = StateMachine.open(store)) {
+                LogReplayer.replay(log, state, command -> true);
+                assertEquals(72, state.revision());
+            }
+        } else {
+            try (var cluster = unstarted()) {
+                TestCluster.Replica member = cluster.start("a", log, store);
+                TestCluster.until(() -> member.revision() == 72);
+            }
+        }
+
+        assertTrue(largest.get() <= 64 << 20, largest + " bytes in one batch");
+    }
+
+    private static StateStore withBatchSizeTracking(StateStore store, AtomicLong largestBatch) {
+        return (StateStore)
+                Proxy.newProxyInstance(
+                        StateStore.class.getClassLoader(),
+                        new Class<?>[] {StateStore.class},
+                        (proxy, method, arguments) -> {
+                            if (arguments != null && arguments[0] instanceof WriteBatch batch) {
+                                largestBatch.accumulateAndGet(batch.bytes(), Math::max);
+                            }
+                            return method.invoke(store, arguments);
+                        });
+    }
+
+    /** Entries that no release writes. */
+    private static List<Entry> malformedEntries() {
+        byte[] nine = MemberJson.write(new Member(9, "", List.of("http://a:1"), List.of(), false));
+        return List.of(
+                new Entry(0, 0, EntryType.NORMAL, new byte[] {(byte) 0xff}),
+                // A header without an operation.
+                new Entry(0, 0, EntryType.NORMAL, new byte[] {(byte) 0xa2, 0x06, 0}),
+                new Entry(0, 0, EntryType.CONF_CHANGE, new byte[] {(byte) 0xff}),
+                change(ConfChange.Kind.ADD_NODE, 9, bytes("not JSON")),
+                change(ConfChange.Kind.UPDATE_NODE, 9, new byte[0]),
+                change(ConfChange.Kind.ADD_NODE, 8, nine),
+                change(ConfChange.Kind.ADD_LEARNER_NODE, 9, nine),
+                entry(add(0, List.of("http://a:1"), false)),
+                entry(add(-1, List.of("http://a:1"), false)));
+    }
+
+    /** Appends committed entries to the log of a stopped single member, without validation. */
+    private void commit(List<Entry> entries) {
+        start().close();
+        try (RaftLog log = TestCluster.log(FILE, directory)) {
+            HardState hardState = log.hardState();
+            List<LogEntry> appended = new ArrayList<>();
+            for (Entry entry : entries) {
+                long index = log.lastIndex() + 1 + appended.size();
+                appended.add(
+                        new LogEntry(
+                                index, hardState.term(), entry.type().ordinal(), entry.data()));
+            }
+            var committed =
+                    new HardState(hardState.term(), hardState.vote(), appended.getLast().index());
+            await(log.append(appended, committed));
+        }
+    }
+
+    private static TestCluster unstarted() {
+        return TestCluster.unstarted(1, NodeConfig.DEFAULT_SNAPSHOT_COUNT);
+    }
+
+    private TestCluster start() {
+        TestCluster cluster = unstarted();
+        cluster.start("a", FILE, directory);
+        cluster.awaitReady();
+        return cluster;
+    }
+
+    private static void forward(
+            TestCluster cluster,
+            TestCluster.Replica from,
+            TestCluster.Replica to,
+            List<Entry> entries) {
+        var proposal =
+                new Message(
+                        MessageType.PROP,
+                        to.id(),
+                        from.id(),
+                        0,
+                        0,
+                        0,
+                        entries,
+                        0,
+                        0,
+                        null,
+                        false,
+                        0,
+                        new byte[0],
+                        List.of());
+        cluster.network.inject(from.id(), to.id(), RaftMessageCodec.encode(proposal));
+    }
+
+    private static Entry entry(Command command) {
+        if (!MembershipChangeCodec.isMembershipChange(command)) {
+            return new Entry(
+                    0, 0, EntryType.NORMAL, CommandCodec.encode(1, command, Caller.ANONYMOUS));
+        }
+        byte[] data = ConfChangeCodec.encode(MembershipChangeCodec.toConfChange(1, command));
+        return new Entry(0, 0, EntryType.CONF_CHANGE, data);
+    }
+
+    private static Entry change(ConfChange.Kind kind, long id, byte[] context) {
+        byte[] data = ConfChangeCodec.encode(ConfChange.single(1, kind, id, context));
+        return new Entry(0, 0, EntryType.CONF_CHANGE, data);
+    }
+
+    private static Command add(long id, List<String> peerUrls, boolean learner) {
+        return new Command.MemberAdd(new Member(id, "", peerUrls, List.of(), learner));
+    }
+
+    private static Command set(String path, String value) {
+        return new Command.V2Write(new V2Command.Set(path, value, false, 0, false, 1));
+    }
+
+    private static Command.Put put(String key) {
+        return TestMember.putCommand(key, "v");
+    }
+
+    private static Command.Txn txn(Command.Op... success) {
+        return new Command.Txn(List.of(), List.of(success), List.of());
+    }
+
+    private static Command.Txn nested(int depth) {
+        Command.Txn txn = txn(new Command.PutOp(put("nested")));
+        for (int level = 1; level < depth; level++) txn = txn(new Command.TxnOp(txn));
+        return txn;
+    }
+}

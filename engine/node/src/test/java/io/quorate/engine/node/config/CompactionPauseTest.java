@@ -1,0 +1,140 @@
+package io.quorate.engine.node.config;
+
+import static io.quorate.engine.node.TestMember.await;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.node.SimulatedLog;
+import io.quorate.engine.node.SimulatedStore;
+import io.quorate.engine.node.TestMember;
+import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
+import io.quorate.engine.node.config.MaintenanceConfig.CompactionThrottle;
+import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
+import io.quorate.engine.node.runtime.EventLoop;
+import io.quorate.engine.node.runtime.Workers;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.time.Duration;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+
+/** A compaction whose pauses end when the test says so. */
+class CompactionPauseTest {
+    private static final Duration PAUSE = Duration.ofMillis(10);
+    private static final int BATCH_LIMIT = 10;
+    private static final int VERSIONS = 5 * BATCH_LIMIT;
+
+    private final BlockingQueue<Pause> pauses = new LinkedBlockingQueue<>();
+    private TestMember member;
+
+    @AfterEach
+    void stop() {
+        member.close();
+    }
+
+    @Test
+    @Tag("SE-12")
+    @Tag("FL-94")
+    void commandsAreAppliedWhileACompactionPauses() throws InterruptedException {
+        start(PAUSE);
+        CompletableFuture<Result> compaction = compactAll();
+        int steps = 0;
+        while (!compaction.isDone()) {
+            Pause pause = pauses.poll(10, TimeUnit.MILLISECONDS);
+            if (pause == null) {
+                continue;
+            }
+            steps++;
+            await(member.put("other", "v"));
+            assertFalse(compaction.isDone(), "it went on before the end of its pause");
+            assertNull(pauses.peek());
+            assertTrue(pause.nanos >= PAUSE.toNanos(), pause.toString());
+            pause.resume.run();
+        }
+        assertTrue(steps >= VERSIONS / BATCH_LIMIT, steps + " pauses");
+        assertNotNull(member.get("k"));
+    }
+
+    @Test
+    @Tag("FL-94")
+    void zeroPauseRunsCompactionWithoutDelay() {
+        start(Duration.ZERO);
+        await(compactAll());
+        assertEquals(0, pauses.size());
+    }
+
+    @Test
+    @Tag("SE-12")
+    void backloggedCompactionUsesMinimumPause() throws InterruptedException {
+        start(PAUSE);
+        member.advanceClockOnEachRead(PAUSE);
+        compactAll();
+        Pause normal = pauses.take();
+        assertTrue(normal.nanos > PAUSE.toNanos(), normal.toString());
+        long revision = await(member.put("k", "later")).revision();
+        await(member.node.propose(new Command.Compact(revision, false)));
+        normal.resume.run();
+        assertEquals(PAUSE.toNanos(), pauses.take().nanos);
+    }
+
+    private void start(Duration pause) {
+        var maintenance =
+                new MaintenanceConfig(
+                        0,
+                        new AutoCompaction.Off(),
+                        CorruptCheck.OFF,
+                        new CompactionThrottle(BATCH_LIMIT, pause),
+                        MaintenanceConfig.DEFAULT_SLOW_APPLY_THRESHOLD);
+        member =
+                new TestMember(
+                                TestMember.CONFIG.with(maintenance),
+                                new SimulatedLog(),
+                                new SimulatedStore(),
+                                new PauseCapturingWorkers(Workers.threads()))
+                        .ready();
+    }
+
+    private CompletableFuture<Result> compactAll() {
+        for (int version = 1; version <= VERSIONS; version++) {
+            await(member.put("k", "v" + version));
+        }
+        long revision = member.node.state().revision();
+        return member.node.propose(new Command.Compact(revision, true));
+    }
+
+    private record Pause(long nanos, Runnable resume) {}
+
+    private final class PauseCapturingWorkers implements Workers {
+        private final Workers threads;
+
+        PauseCapturingWorkers(Workers threads) {
+            this.threads = threads;
+        }
+
+        @Override
+        public Worker start(String name, EventLoop loop) {
+            return threads.start(name, loop);
+        }
+
+        @Override
+        public void execute(String name, Runnable task) {
+            threads.execute(name, task);
+        }
+
+        @Override
+        public void executeAfter(long nanos, String name, Runnable task) {
+            pauses.add(new Pause(nanos, task));
+        }
+    }
+}

@@ -1,0 +1,413 @@
+package io.quorate.engine.node.config;
+
+import static io.quorate.engine.node.TestMember.await;
+import static io.quorate.engine.node.TestMember.text;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.node.SimulatedLog;
+import io.quorate.engine.node.SimulatedStore;
+import io.quorate.engine.node.TestMember;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.StateStore.Durability;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.WriteBatch;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Lives of one member, one after another, over what a crash leaves. */
+class RestartTest {
+    /** Keeps nothing that was not durable: the crash that loses most. */
+    private static final Random DURABLE_ONLY =
+            new Random() {
+                private static final long serialVersionUID = 1;
+
+                @Override
+                public int nextInt(int bound) {
+                    return 0;
+                }
+            };
+
+    @Test
+    void replayRecoversUnflushedState() {
+        var log = new SimulatedLog();
+        var store = new SimulatedStore();
+        try (var first = new TestMember(log, store).ready()) {
+            for (int i = 0; i < 20; i++) {
+                await(first.put("k" + i % 3, "v" + i));
+            }
+            log = log.crash(DURABLE_ONLY);
+            store = store.crash(DURABLE_ONLY);
+        }
+        assertEquals(0, store.applied().index());
+        try (var second = new TestMember(log, store).ready()) {
+            assertEquals("v19", text(second.get("k1").value()));
+            assertEquals(7, second.get("k1").version());
+            assertEquals(21, second.node.state().revision());
+            assertEquals(3, second.node.term(), "each life begins with an election");
+        }
+    }
+
+    @Test
+    void gracefulShutdownLeavesNothingToReplay() {
+        var log = new SimulatedLog();
+        var store = new SimulatedStore();
+        long applied;
+        try (var first = new TestMember(log, store).ready()) {
+            await(first.put("k", "v"));
+            applied = first.node.appliedIndex();
+        }
+        var survivor = store.crash(DURABLE_ONLY);
+        assertEquals(applied, survivor.applied().index());
+        try (var second = new TestMember(log.crash(DURABLE_ONLY), survivor)) {
+            assertEquals(
+                    "v", text(second.getLocally("k").value()), "it is there before any replay");
+            second.ready();
+        }
+    }
+
+    @Test
+    @Tag("CS-03")
+    void restartIgnoresInitialCluster() {
+        var log = new SimulatedLog();
+        var store = new SimulatedStore();
+        long id;
+        try (var first = new TestMember(log, store).ready()) {
+            await(first.put("k", "v"));
+            id = first.node.memberId();
+        }
+        NodeConfig other =
+                TestMember.named("renamed", Map.of("x", List.of("http://elsewhere:1")), "other");
+        try (var second =
+                new TestMember(other, log.crash(DURABLE_ONLY), store.crash(DURABLE_ONLY)).ready()) {
+            assertEquals(id, second.node.memberId());
+            assertEquals("renamed", second.node.status().members().getFirst().name());
+            assertEquals("v", text(second.get("k").value()));
+        }
+    }
+
+    @Test
+    void rejectsStateOlderThanLog() {
+        var log = new SimulatedLog();
+        try (var first =
+                new TestMember(TestMember.checkpointEvery(10, 0), log, new SimulatedStore())
+                        .ready()) {
+            while (log.baseIndex() < 20) {
+                await(first.put("k", "v"));
+            }
+        }
+        var survivor = log.crash(DURABLE_ONLY);
+        var empty = new SimulatedStore();
+        var rejected =
+                assertThrows(
+                        StorageException.CorruptionException.class,
+                        () -> new TestMember(survivor, empty));
+        assertTrue(rejected.getMessage().contains("restore log and state from one backup"));
+        assertTrue(survivor.isClosed() && empty.isClosed(), "a start that fails closes both");
+    }
+
+    @Test
+    void rejectsStateWithoutLog() {
+        var store = new SimulatedStore();
+        try (var first = new TestMember(new SimulatedLog(), store).ready()) {
+            await(first.put("k", "v"));
+        }
+        var rejected =
+                assertThrows(
+                        StorageException.CorruptionException.class,
+                        () -> new TestMember(new SimulatedLog(), store.crash(DURABLE_ONLY)));
+        assertTrue(rejected.getMessage().contains("the Raft log is new"), rejected.getMessage());
+    }
+
+    @Test
+    void rejectsLogOfAnotherMember() {
+        var store = new SimulatedStore();
+        var log = new SimulatedLog();
+        var other = new SimulatedLog();
+        try (var first = new TestMember(log, store).ready()) {
+            await(first.put("k", "v"));
+        }
+        NodeConfig config = TestMember.named("x", Map.of("x", List.of("http://x:1")), "t");
+        try (var second = new TestMember(config, other, new SimulatedStore()).ready()) {
+            await(second.put("k", "v"));
+        }
+        var rejected =
+                assertThrows(
+                        StorageException.CorruptionException.class,
+                        () -> new TestMember(other.crash(DURABLE_ONLY), store.crash(DURABLE_ONLY)));
+        assertTrue(rejected.getMessage().contains("is no member"), rejected.getMessage());
+    }
+
+    @Test
+    void stateAheadOfLogResetsLog() {
+        var log = new SimulatedLog();
+        var store = new SimulatedStore();
+        try (var first = new TestMember(log, store).ready()) {
+            await(first.put("k", "v"));
+        }
+        // As after the install of a snapshot at index 100, before the reset of the log (I5).
+        var installed = store.crash(DURABLE_ONLY);
+        installed.commit(new WriteBatch(), new LogPosition(100, 5), Durability.SYNC);
+        var staleLog = log.crash(DURABLE_ONLY);
+        try (var second = new TestMember(staleLog, installed).ready()) {
+            assertEquals(100, staleLog.baseIndex());
+            assertEquals("v", text(second.get("k").value()));
+            await(second.put("k", "w"));
+            assertTrue(second.node.appliedIndex() > 100);
+        }
+    }
+
+    @Test
+    void logSupersededBySnapshotIsReset() {
+        var log = new SimulatedLog();
+        var store = new SimulatedStore();
+        try (var first = new TestMember(log, store).ready()) {
+            await(first.put("k", "v"));
+        }
+        // Entries of a leader of term 7 that nobody else got, where the snapshot of term 8 ends.
+        var staleLog = log.crash(DURABLE_ONLY);
+        long snapshotIndex = staleLog.lastIndex() + 2;
+        await(
+                staleLog.append(
+                        List.of(
+                                new LogEntry(snapshotIndex - 1, 7, 0, new byte[0]),
+                                new LogEntry(snapshotIndex, 7, 0, new byte[0]),
+                                new LogEntry(snapshotIndex + 1, 7, 0, new byte[0])),
+                        new HardState(8, 0, 0)));
+        var installed = store.crash(DURABLE_ONLY);
+        installed.commit(new WriteBatch(), new LogPosition(snapshotIndex, 8), Durability.SYNC);
+        try (var second = new TestMember(staleLog, installed).ready()) {
+            assertEquals(snapshotIndex, staleLog.baseIndex());
+            assertEquals(8, staleLog.baseTerm());
+            assertEquals("v", text(second.get("k").value()));
+        }
+    }
+
+    @Test
+    void rejectsLogWithDifferentTermAtStateIndex() {
+        var log = new SimulatedLog();
+        var store = new SimulatedStore();
+        try (var first = new TestMember(log, store).ready()) {
+            await(first.put("k", "v"));
+        }
+        var other = new SimulatedLog();
+        other.initialize(log.identity());
+        List<LogEntry> entries = new ArrayList<>();
+        for (long index = 1; index <= log.lastIndex(); index++) {
+            entries.add(new LogEntry(index, 9, 0, new byte[0]));
+        }
+        await(other.append(entries, new HardState(9, 0, log.lastIndex())));
+        var rejected =
+                assertThrows(
+                        StorageException.CorruptionException.class,
+                        () -> new TestMember(other, store.crash(DURABLE_ONLY)));
+        assertTrue(rejected.getMessage().contains("but the log has term 9"), rejected.getMessage());
+    }
+
+    @Test
+    void recoversFromCrashBetweenIdentityAndFirstEntry() {
+        var log = new SimulatedLog();
+        log.initialize(new LogIdentity(0xcdf818194e3a8c32L, 0x8e9e05c52164694dL));
+        try (var member = new TestMember(log, new SimulatedStore()).ready()) {
+            await(member.put("k", "v"));
+        }
+    }
+
+    @Test
+    void rejectsIdentityThatDiffersFromConfiguration() {
+        var log = new SimulatedLog();
+        log.initialize(new LogIdentity(1, 2));
+        var rejected =
+                assertThrows(
+                        IllegalArgumentException.class,
+                        () -> new TestMember(log, new SimulatedStore()));
+        assertTrue(rejected.getMessage().contains("member 2 of cluster 1"), rejected.getMessage());
+    }
+
+    @Test
+    @Tag("CS-01")
+    void initialClusterMustListThisMember() {
+        NodeConfig config = TestMember.named("me", Map.of("you", List.of("http://y:1")), "t");
+        var rejected =
+                assertThrows(
+                        IllegalArgumentException.class,
+                        () -> new TestMember(config, new SimulatedLog(), new SimulatedStore()));
+        assertEquals(
+                "couldn't find local name \"me\" in the initial cluster configuration",
+                rejected.getMessage());
+    }
+
+    @Test
+    void multipleMembersRequireTransport() {
+        NodeConfig config =
+                TestMember.named(
+                        "a", Map.of("a", List.of("http://a:1"), "b", List.of("http://b:1")), "t");
+        var rejected =
+                assertThrows(
+                        IllegalArgumentException.class,
+                        () -> new TestMember(config, new SimulatedLog(), new SimulatedStore()));
+        assertTrue(rejected.getMessage().contains("has 2 members"), rejected.getMessage());
+    }
+
+    @Test
+    void entryOfLaterReleaseStopsMember() {
+        var log = new SimulatedLog();
+        var store = new SimulatedStore();
+        try (var first = new TestMember(log, store).ready()) {
+            await(first.put("k", "v"));
+        }
+        // Field 2000 of InternalRaftRequest, a message of no bytes.
+        byte[] unknown = {(byte) 0x82, 0x7d, 0};
+        long next = log.lastIndex() + 1;
+        var later = log.crash(DURABLE_ONLY);
+        await(later.append(List.of(new LogEntry(next, 2, 0, unknown)), new HardState(2, 0, next)));
+        try (var second = new TestMember(later, store.crash(DURABLE_ONLY))) {
+            Throwable cause = await(second.failure);
+            assertTrue(
+                    cause.getMessage().contains("start the release that wrote it"),
+                    cause::toString);
+        }
+    }
+
+    @Test
+    void logStaysBoundedUnderContinuousWrites() {
+        var log = new SimulatedLog();
+        long longest = 0;
+        try (var member =
+                new TestMember(TestMember.checkpointEvery(200, 50), log, new SimulatedStore())
+                        .ready()) {
+            for (int round = 0; round < 200; round++) {
+                List<CompletableFuture<?>> writes = new ArrayList<>();
+                for (int i = 0; i < 50; i++) {
+                    writes.add(member.put("k" + i, "v" + round));
+                }
+                writes.forEach(TestMember::await);
+                await(member.node.readBarrier());
+                longest = Math.max(longest, log.lastIndex() - log.baseIndex());
+            }
+            assertTrue(log.lastIndex() > 10_000);
+            assertTrue(log.baseIndex() <= log.lastIndex() - 50);
+            assertEquals("v199", text(member.get("k49").value()));
+        }
+        assertTrue(longest <= 200 + 50 + 2 * 50, "the log held " + longest + " entries");
+    }
+
+    @Test
+    void oversizedLogIsCompactedEarly() {
+        var log = new SimulatedLog();
+        NodeConfig base = TestMember.CONFIG;
+        NodeConfig config =
+                new NodeConfig(
+                        base.name(),
+                        base.clientUrls(),
+                        base.peerUrls(),
+                        base.initialCluster(),
+                        base.clusterToken(),
+                        1_000_000,
+                        1_000_000,
+                        1 << 20,
+                        base.tick(),
+                        base.electionTicks(),
+                        base.maxRequestBytes(),
+                        base.preVote(),
+                        base.leaseCheckpoint());
+        String value = "x".repeat(100_000);
+        long largest = 0;
+        try (var member = new TestMember(config, log, new SimulatedStore()).ready()) {
+            for (int i = 0; i < 100; i++) {
+                await(member.put("k", value));
+                await(member.node.readBarrier());
+                largest = Math.max(largest, log.sizeOnDisk());
+            }
+        }
+        assertTrue(largest < 2 << 20, "the log held " + largest + " bytes");
+    }
+
+    /**
+     * Kills and restarts at random while several clients write. No acknowledged write is lost, none
+     * is applied twice. Replay with {@code -Dcrash.seed=…}; more with {@code -Dcrash.lives=…}.
+     */
+    @Test
+    void noAcknowledgedWriteIsLostAndNoneAppliedTwice() throws Exception {
+        long seed = Long.getLong("crash.seed", new Random().nextLong());
+        int runs = Integer.getInteger("crash.lives", 40);
+        var random = new Random(seed);
+        var acknowledged = new ConcurrentHashMap<String, Long>();
+        var log = new SimulatedLog();
+        var store = new SimulatedStore();
+        NodeConfig config = TestMember.checkpointEvery(1 + random.nextInt(60), random.nextInt(20));
+        for (int run = 0; run < runs; run++) {
+            var member = new TestMember(config, log, store);
+            List<Thread> clients = new ArrayList<>();
+            for (int client = 0; client < 4; client++) {
+                String prefix = run + "/" + client + "/";
+                clients.add(Thread.startVirtualThread(() -> write(member, prefix, acknowledged)));
+            }
+            if (random.nextInt(5) > 0) {
+                member.ready();
+            }
+            int target = acknowledged.size() + random.nextInt(200);
+            while (acknowledged.size() < target) {
+                Thread.onSpinWait();
+            }
+            // What was acknowledged before the crash must survive it.
+            Map<String, Long> mustSurvive = new HashMap<>(acknowledged);
+            var survivors = store.crash(log, random);
+            member.close();
+            for (Thread client : clients) {
+                client.join();
+            }
+            log = survivors.log();
+            store = survivors.store();
+            acknowledged.keySet().retainAll(mustSurvive.keySet());
+            check(
+                    new TestMember(config, log.crash(DURABLE_ONLY), store.crash(random)),
+                    mustSurvive,
+                    seed);
+        }
+        assertTrue(acknowledged.size() > 100, "seed " + seed + ": hardly anything was written");
+    }
+
+    private static void write(TestMember member, String prefix, Map<String, Long> acknowledged) {
+        try {
+            for (int i = 0; ; i++) {
+                var result = await(member.put(prefix + i, "v" + i));
+                acknowledged.put(prefix + i, result.revision());
+            }
+        } catch (EtcdException stopped) {
+            // The member ended.
+        }
+    }
+
+    private static void check(TestMember member, Map<String, Long> mustSurvive, long seed) {
+        try (member) {
+            member.ready();
+            Map<String, Long> found = new HashMap<>();
+            for (var kv : member.all().kvs()) {
+                found.put(text(kv.key()), kv.modRevision());
+                assertEquals(1, kv.version(), "seed " + seed + ": applied twice");
+                assertTrue(text(kv.key()).endsWith("/" + text(kv.value()).substring(1)));
+            }
+            mustSurvive.forEach((key, revision) ->
+                    assertEquals(revision, found.get(key), "seed " + seed + ": lost " + key));
+            assertEquals(found.size() + 1, member.node.state().revision(), "seed " + seed);
+            assertNull(member.getLocally("never"));
+        }
+    }
+}

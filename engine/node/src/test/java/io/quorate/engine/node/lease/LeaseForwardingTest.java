@@ -1,0 +1,257 @@
+package io.quorate.engine.node.lease;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.quorate.engine.node.peer.PeerHttpClient;
+import io.quorate.engine.node.runtime.Workers;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.Member;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongUnaryOperator;
+import java.util.stream.LongStream;
+
+/** A follower's lease requests to scripted leaders, over real sockets. */
+@Timeout(60)
+class LeaseForwardingTest {
+    /** Longer than a test, so that none passes by way of a timeout. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
+
+    private final PeerHttpClient renewals = new PeerHttpClient(TIMEOUT, Optional.empty());
+    private final PeerHttpClient queries = new PeerHttpClient(TIMEOUT, Optional.empty());
+    private final List<ServerSocket> listeners = new ArrayList<>();
+    private final AtomicInteger connections = new AtomicInteger();
+    private final AtomicInteger requests = new AtomicInteger();
+    private final AtomicLong now = new AtomicLong();
+    private volatile Member leader;
+    private final LeaseForwarder follower =
+            new LeaseForwarder(
+                    null,
+                    new LeaseForwarder.Leadership(
+                            () -> false,
+                            () -> Optional.ofNullable(leader),
+                            () -> CompletableFuture.completedFuture(null)),
+                    renewals,
+                    queries,
+                    Workers.threads(),
+                    now::get,
+                    TIMEOUT.toNanos(),
+                    TIMEOUT.toNanos());
+
+    private record Reply(int status, byte[] body) {}
+
+    private interface Handler {
+        Reply handle(String path, byte[] body) throws InterruptedException;
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        follower.stop();
+        renewals.close();
+        queries.close();
+        for (ServerSocket listener : listeners) listener.close();
+    }
+
+    @Test
+    void waitingRenewalsAreBatchedOnFewConnections() throws IOException {
+        CountDownLatch queued = new CountDownLatch(1);
+        leader =
+                member(
+                        1,
+                        serve((path, body) -> {
+                            queued.await();
+                            return batch(body, id -> id + 1);
+                        }));
+        var ttls = LongStream.range(0, 10_000).mapToObj(follower::renew).toList();
+        queued.countDown();
+        for (int id = 0; id < ttls.size(); id++) assertEquals(id + 1, await(ttls.get(id)));
+        assertTrue(requests.get() <= 5, requests + " requests");
+        assertTrue(connections.get() <= 2, connections + " connections");
+    }
+
+    @Test
+    void leaderWithoutBatchEndpointGetsConcurrentSingleRenewals() throws IOException {
+        CountDownLatch concurrent = new CountDownLatch(PeerHttpClient.MAX_CONNECTIONS);
+        leader =
+                member(
+                        1,
+                        serve((path, body) -> {
+                            if (!path.equals("/leases")) return notFound("404 page not found\n");
+                            concurrent.countDown();
+                            concurrent.await();
+                            long id = LeaseMessageCodec.decodeRenewRequest(body);
+                            return id == 0
+                                    ? notFound("lease not found\n")
+                                    : new Reply(200, LeaseMessageCodec.encodeRenewResponse(id, id));
+                        }));
+        var ttls = LongStream.range(0, 500).mapToObj(follower::renew).toList();
+        for (int id = 0; id < ttls.size(); id++) assertEquals(id, await(ttls.get(id)));
+        assertTrue(requests.get() <= 502, requests + " requests");
+        assertEquals(PeerHttpClient.MAX_CONNECTIONS, connections.get());
+    }
+
+    @Test
+    void requestsToAPausedLeaderMoveToTheNextOneWithoutATimeout() throws Exception {
+        CountDownLatch arrived = new CountDownLatch(2);
+        CountDownLatch resumed = new CountDownLatch(1);
+        leader =
+                member(
+                        1,
+                        serve((path, body) -> {
+                            arrived.countDown();
+                            resumed.await();
+                            return notFound("");
+                        }));
+        var time = follower.timeToLive(7);
+        var ttl = follower.renew(7);
+        arrived.await();
+
+        LeaseTimeToLive timeToLive = new LeaseTimeToLive(7, 10, 9);
+        leader =
+                member(
+                        2,
+                        serve((path, body) ->
+                                path.equals("/leases/internal")
+                                        ? new Reply(
+                                                200,
+                                                LeaseMessageCodec.encodeTimeToLiveResponse(
+                                                        timeToLive, List.of()))
+                                        : batch(body, id -> 10)));
+
+        assertEquals(10, await(ttl));
+        assertEquals(Optional.of(timeToLive), await(time));
+        resumed.countDown();
+    }
+
+    @Test
+    void deferredRenewalIsRetriedAndDoesNotDelayOthers() throws IOException {
+        AtomicBoolean revoked = new AtomicBoolean();
+        leader =
+                member(
+                        1,
+                        serve((path, body) ->
+                                batch(body, id -> id == 8 ? 10 : revoked.get() ? 0 : -1)));
+        var expired = follower.renew(7);
+        assertEquals(10, await(follower.renew(8)));
+        assertFalse(expired.isDone());
+        revoked.set(true);
+        assertEquals(0, await(expired));
+    }
+
+    @Test
+    void unusablePeerUrlsAreSkippedAndTheWorkingOneIsRemembered() throws IOException {
+        AtomicInteger broken = new AtomicInteger();
+        String closing =
+                serve((path, body) -> {
+                    broken.incrementAndGet();
+                    throw new InterruptedException();
+                });
+        String working = serve((path, body) -> batch(body, id -> 10));
+        leader = member(1, "127.0.0.1:9", "http://127.0.0.1:1", closing, working);
+        for (int i = 0; i < 5; i++) assertEquals(10, await(follower.renew(7)));
+        assertEquals(1, broken.get());
+    }
+
+    @Test
+    void malformedBatchResponseEndsInATimeoutAndNotInALostLease() throws IOException {
+        leader = member(1, serve((path, body) -> new Reply(200, new byte[0])));
+        var ttl = follower.renew(7);
+        now.set(TIMEOUT.toNanos());
+        var failure = assertThrows(CompletionException.class, () -> await(ttl));
+        assertEquals(EtcdError.TIMEOUT, ((EtcdException) failure.getCause()).error());
+    }
+
+    /** Ticks until the future is complete. */
+    private <T> T await(CompletableFuture<T> future) {
+        while (!future.isDone()) {
+            assertFalse(Thread.interrupted(), "the test timed out");
+            follower.tick();
+            LockSupport.parkNanos(1_000_000);
+        }
+        return future.join();
+    }
+
+    private static Member member(long id, String... urls) {
+        return new Member(id, "m" + id, List.of(urls), List.of(), false);
+    }
+
+    private static Reply batch(byte[] request, LongUnaryOperator ttl) {
+        long[] ttls =
+                Arrays.stream(LeaseMessageCodec.decodeBatchRequest(request)).map(ttl).toArray();
+        return new Reply(200, LeaseMessageCodec.encodeBatch(ttls));
+    }
+
+    private static Reply notFound(String message) {
+        return new Reply(404, message.getBytes(ISO_8859_1));
+    }
+
+    /** Starts an HTTP server and returns its URL. */
+    private String serve(Handler handler) throws IOException {
+        var listener = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
+        listeners.add(listener);
+        Thread.startVirtualThread(() -> {
+            try {
+                while (true) {
+                    Socket socket = listener.accept();
+                    connections.incrementAndGet();
+                    Thread.startVirtualThread(() -> serve(socket, handler));
+                }
+            } catch (IOException e) {
+                // The test has ended.
+            }
+        });
+        return "http://127.0.0.1:" + listener.getLocalPort();
+    }
+
+    private void serve(Socket socket, Handler handler) {
+        try (socket) {
+            InputStream in = socket.getInputStream();
+            StringBuilder head = new StringBuilder();
+            for (int next = in.read(); next >= 0; next = in.read()) {
+                if (head.append((char) next).indexOf("\r\n\r\n") < 0) continue;
+                String length = head.toString().replaceAll("(?s).*Content-Length: (\\d+).*", "$1");
+                requests.incrementAndGet();
+                Reply reply =
+                        handler.handle(
+                                head.toString().split(" ")[1],
+                                in.readNBytes(Integer.parseInt(length)));
+                String response =
+                        "HTTP/1.1 %d -\r\nContent-Length: %d\r\n\r\n%s"
+                                .formatted(
+                                        reply.status,
+                                        reply.body.length,
+                                        new String(reply.body, ISO_8859_1));
+                socket.getOutputStream().write(response.getBytes(ISO_8859_1));
+                head.setLength(0);
+            }
+        } catch (IOException | InterruptedException e) {
+            // The connection is closed without a response.
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package io.quorate.engine.node.lease;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+
+import io.quorate.fuzz.FuzzTarget;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+
+/** Fuzz target for the lease requests that followers forward, and their responses. */
+class LeaseMessageCodecFuzzTest {
+    /** The first byte selects the message type. */
+    @FuzzTarget(
+            rejects = {IllegalArgumentException.class, IOException.class},
+            maxLength = 256,
+            saveGenerated = false)
+    void message(byte[] input) throws IOException {
+        if (input.length == 0) return;
+        byte[] body = Arrays.copyOfRange(input, 1, input.length);
+        switch (input[0] & 7) {
+            case 0 -> LeaseMessageCodec.decodeRenewRequest(body);
+            case 1 -> LeaseMessageCodec.decodeRenewResponse(body);
+            case 2 -> LeaseMessageCodec.decodeTimeToLiveRequest(body);
+            case 3 -> LeaseMessageCodec.decodeTimeToLiveResponse(body);
+            case 5 ->
+                    assertArrayEquals(
+                            body,
+                            LeaseMessageCodec.encodeBatch(
+                                    LeaseMessageCodec.decodeBatchResponse(body, 2)));
+            default ->
+                    assertArrayEquals(
+                            body,
+                            LeaseMessageCodec.encodeBatch(
+                                    LeaseMessageCodec.decodeBatchRequest(body)));
+        }
+    }
+
+    static List<byte[]> messageSeeds() {
+        return List.of(
+                typed(0, LeaseMessageCodec.encodeRenewRequest(7)),
+                typed(1, LeaseMessageCodec.encodeRenewResponse(7, 60)),
+                typed(2, LeaseMessageCodec.encodeTimeToLiveRequest(7)),
+                typed(
+                        3,
+                        LeaseMessageCodec.encodeTimeToLiveResponse(
+                                new LeaseTimeToLive(7, 60, 30), List.of(new byte[1]))),
+                typed(4, LeaseMessageCodec.encodeBatch(new long[] {7, 8})),
+                typed(5, LeaseMessageCodec.encodeBatch(new long[] {60, -1})));
+    }
+
+    private static byte[] typed(int type, byte[] body) {
+        return ByteBuffer.allocate(1 + body.length).put((byte) type).put(body).array();
+    }
+}

@@ -1,0 +1,256 @@
+package io.quorate.engine.node.lease;
+
+import static io.quorate.engine.node.TestMember.await;
+import static io.quorate.engine.node.TestMember.errorOf;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.node.runtime.Workers;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.tck.TestStorageEnv;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Lessors of two members and what may go wrong between them. Raft is a list of commands that both
+ * apply, and a rule: only the leader of the newest term appends.
+ */
+class LessorTest {
+    private static final Lessor.Timing TIMING =
+            new Lessor.Timing(
+                    Duration.ofMillis(100).toNanos(),
+                    Duration.ofSeconds(1).toNanos(),
+                    Duration.ofSeconds(7).toNanos(),
+                    0);
+
+    /** Just before a monotonic clock wraps around, which it may do at any time. */
+    private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1);
+
+    private final Member a = new Member();
+    private final Member b = new Member();
+    private long index;
+    private long term;
+    private Member leader;
+
+    @AfterEach
+    void stop() throws InterruptedException {
+        a.stop();
+        b.stop();
+    }
+
+    @Test
+    @Tag("T13")
+    void deposedLeaderCannotRevokeLeaseRenewedByNewLeader() throws Exception {
+        elect(a);
+        grant(7, 10);
+        advanceClock(Duration.ofSeconds(9));
+        elect(b);
+        advanceClock(Duration.ofSeconds(2));
+        assertEquals(10, await(b.lessor.renew(7)));
+        // It comes back and finds the lease over by two seconds; nobody has told it anything.
+        a.lessor.tick();
+        assertEquals(new Proposal(new Command.LeaseRevoke(7), 1), a.rejected());
+        assertTrue(b.state.lease(7).isPresent());
+        assertEquals(Optional.of(new LeaseTimeToLive(7, 10, 10)), await(b.lessor.timeToLive(7)));
+        // Asked itself, it first asks a quorum, which it does not get.
+        advanceClock(Duration.ofSeconds(1));
+        CompletableFuture<Long> renewal = a.lessor.renew(7);
+        assertFalse(renewal.isDone());
+        a.lessor.demote();
+        a.lessor.stop();
+        a.quorum.complete(null);
+        assertEquals(EtcdError.STOPPED, errorOf(renewal));
+    }
+
+    @Test
+    @Tag("T13")
+    @Tag("SE-72")
+    void newLeaderNeverShortensRemainingTtl() {
+        elect(a);
+        grant(7, 10);
+        advanceClock(Duration.ofSeconds(4));
+        elect(b);
+        assertEquals(Optional.of(new LeaseTimeToLive(7, 10, 11)), await(b.lessor.timeToLive(7)));
+    }
+
+    @Test
+    @Tag("T13")
+    @Tag("LE-07")
+    void renewalOnFollowerWaitsForLeadershipOrTimesOut() throws Exception {
+        elect(a);
+        grant(7, 10);
+        CompletableFuture<Long> early = b.lessor.renew(7);
+        CompletableFuture<Optional<LeaseTimeToLive>> query = b.lessor.timeToLive(7);
+        assertFalse(early.isDone());
+        elect(b);
+        assertEquals(10, await(early));
+        assertEquals(Optional.of(new LeaseTimeToLive(7, 10, 10)), await(query));
+        a.lessor.demote();
+        CompletableFuture<Long> late = a.lessor.renew(7);
+        advanceClock(Duration.ofSeconds(8));
+        a.lessor.tick();
+        assertEquals(EtcdError.TIMEOUT, errorOf(late));
+    }
+
+    /** It may be granted already, by an entry that is committed and not applied here yet. */
+    @Test
+    @Tag("SE-77")
+    void renewalOfUnknownLeaseWaitsForReadBarrier() {
+        elect(a);
+        a.lagging = true;
+        CompletableFuture<Long> early = a.lessor.renew(7);
+        CompletableFuture<Long> unknown = a.lessor.renew(8);
+        assertFalse(early.isDone());
+        grant(7, 10);
+        assertEquals(10, await(a.lessor.renew(7)), "a lease that is there needs no agreement");
+        assertFalse(early.isDone());
+        a.quorum.complete(null);
+        assertEquals(10, await(early));
+        assertEquals(0, await(unknown));
+    }
+
+    @Test
+    @Tag("SE-72")
+    void reelectedLeaderRestartsTimersInNewTerm() throws Exception {
+        elect(a);
+        grant(7, 10);
+        advanceClock(Duration.ofSeconds(9));
+        elect(a);
+        assertEquals(Optional.of(new LeaseTimeToLive(7, 10, 11)), await(a.lessor.timeToLive(7)));
+        advanceClock(Duration.ofSeconds(11));
+        a.lessor.tick();
+        assertEquals(new Proposal(new Command.LeaseRevoke(7), 2), a.accepted());
+        assertTrue(a.state.lease(7).isEmpty());
+        assertTrue(b.state.lease(7).isEmpty());
+    }
+
+    @Test
+    @Tag("SE-71")
+    void failedRevokeIsRetried() throws Exception {
+        elect(a);
+        grant(7, 10);
+        a.injectedError = EtcdError.TOO_MANY_REQUESTS;
+        advanceClock(Duration.ofSeconds(10));
+        a.lessor.tick();
+        a.rejected();
+        // It answers when the lessor has put the failure down.
+        advanceClock(Duration.ofSeconds(1));
+        CompletableFuture<Long> renewal = a.lessor.renew(7);
+        assertFalse(renewal.isDone());
+        a.injectedError = null;
+        while (!renewal.isDone()) {
+            advanceClock(Duration.ofSeconds(1));
+            a.lessor.tick();
+            Thread.onSpinWait();
+        }
+        assertEquals(0, await(renewal));
+    }
+
+    private void elect(Member member) {
+        term++;
+        leader = member;
+        member.lessor.tick();
+        member.lessor.promote(term);
+        await(member.lessor.timeToLive(0));
+    }
+
+    private void grant(long id, long ttl) {
+        leader.propose(new Command.LeaseGrant(id, ttl), term).join();
+        leader.accepted.clear();
+    }
+
+    private void advanceClock(Duration time) {
+        nanos.addAndGet(time.toNanos());
+    }
+
+    private record Proposal(Command command, long term) {}
+
+    private final class Member implements Lessor.Host {
+        final StateMachine state =
+                StateMachine.open(
+                        new MemoryStorageProvider()
+                                .openState(TestStorageEnv.forDirectory(Path.of("unused"))));
+        final LinkedBlockingQueue<Proposal> rejected = new LinkedBlockingQueue<>();
+        final LinkedBlockingQueue<Proposal> accepted = new LinkedBlockingQueue<>();
+        final CompletableFuture<Void> quorum = new CompletableFuture<>();
+        final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+        final Lessor lessor =
+                new Lessor(
+                        state,
+                        this,
+                        new LeaseMetrics(new MetricRegistry()),
+                        nanos::get,
+                        TIMING,
+                        failure::complete);
+        final Workers.Worker worker = Workers.threads().start("lessor", lessor);
+        volatile EtcdError injectedError;
+        volatile boolean lagging;
+
+        @Override
+        public CompletableFuture<Result> propose(Command command, long proposalTerm) {
+            synchronized (LessorTest.this) {
+                boolean leads = leader == this && term == proposalTerm;
+                EtcdError error = leads ? injectedError : EtcdError.NOT_LEADER;
+                if (error != null) {
+                    rejected.add(new Proposal(command, proposalTerm));
+                    return CompletableFuture.failedFuture(error.exception());
+                }
+                index++;
+                try {
+                    Result result = a.apply(command);
+                    b.apply(command);
+                    return CompletableFuture.completedFuture(result);
+                } catch (EtcdException e) {
+                    return CompletableFuture.failedFuture(e);
+                } finally {
+                    accepted.add(new Proposal(command, proposalTerm));
+                }
+            }
+        }
+
+        private Result apply(Command command) {
+            Result result = state.apply(command, new LogPosition(index, term));
+            lessor.applied(command);
+            return result;
+        }
+
+        @Override
+        public CompletableFuture<Void> readBarrier() {
+            return leader == this && !lagging ? CompletableFuture.completedFuture(null) : quorum;
+        }
+
+        Proposal rejected() throws InterruptedException {
+            return rejected.poll(60, TimeUnit.SECONDS);
+        }
+
+        Proposal accepted() throws InterruptedException {
+            return accepted.poll(60, TimeUnit.SECONDS);
+        }
+
+        void stop() throws InterruptedException {
+            lessor.stop();
+            worker.join();
+            state.close();
+            assertFalse(failure.isDone(), "the lessor failed");
+        }
+    }
+}

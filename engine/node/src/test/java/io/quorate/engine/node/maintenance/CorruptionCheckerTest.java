@@ -1,0 +1,186 @@
+package io.quorate.engine.node.maintenance;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.engine.node.maintenance.PeerHashes.Available;
+import io.quorate.engine.node.maintenance.PeerHashes.PeerHash;
+import io.quorate.engine.node.maintenance.PeerHashes.Unavailable;
+import io.quorate.engine.state.mvcc.KvHash;
+import io.quorate.engine.v2store.V2Command;
+import io.quorate.engine.v2store.V2RecordSink;
+import io.quorate.engine.v2store.V2Store;
+import io.quorate.engine.v2store.V2StoreHash;
+import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Member 1 compares itself with others that say what the test tells them to. */
+class CorruptionCheckerTest {
+    private static final KvHash HASH = new KvHash(7, 3, 10, 10);
+
+    private final Deque<KvHash> localHashes = new ArrayDeque<>();
+    private final List<KvHash> compactionHashes = new ArrayList<>();
+    private final List<Long> requestedRevisions = new ArrayList<>();
+    private final List<Long> alarms = new ArrayList<>();
+    private Map<Long, List<PeerHash>> responses = Map.of();
+    private final V2Store v2Store = new V2Store();
+    private final Map<Long, V2StoreHash> peerV2Hashes = new TreeMap<>();
+
+    private final CorruptionChecker checker =
+            new CorruptionChecker(
+                    1,
+                    new CorruptionChecker.Host(
+                            revision ->
+                                    localHashes.size() > 1
+                                            ? localHashes.poll()
+                                            : localHashes.peek(),
+                            () -> compactionHashes,
+                            () -> {}),
+                    revision -> {
+                        requestedRevisions.add(revision);
+                        return responses.getOrDefault(revision, List.of());
+                    },
+                    new V2StoreChecker(1, v2Store, index -> peerV2Hashes, () -> {}),
+                    alarms::add);
+
+    private void peers(long revision, PeerHash... peers) {
+        responses = Map.of(revision, List.of(peers));
+    }
+
+    @Test
+    @Tag("SE-66")
+    void initialCheckFailsOnMismatchAtSameRevisions() {
+        localHashes.add(HASH);
+        checker.initialCheck();
+        peers(10, new Available(2, new KvHash(8, 4, 10, 10)), new Unavailable(3, "future"));
+        checker.initialCheck();
+        peers(10, new Available(2, HASH), new Available(3, new KvHash(8, 3, 10, 12)));
+        assertThrows(StorageException.CorruptionException.class, checker::initialCheck);
+        assertEquals(List.of(), alarms);
+    }
+
+    @Test
+    @Tag("SE-65")
+    void matchingHashesRaiseNoAlarm() {
+        localHashes.add(HASH);
+        peers(
+                10,
+                new Available(2, HASH),
+                new Available(3, new KvHash(9, 2, 10, 10)),
+                new Unavailable(4, "no route"));
+        checker.periodicCheck();
+        assertEquals(List.of(), alarms);
+    }
+
+    @Test
+    @Tag("SE-65")
+    void periodicCheckRaisesAlarmForFirstMismatch() {
+        localHashes.add(HASH);
+        peers(
+                10,
+                new Available(2, HASH),
+                new Available(3, new KvHash(8, 3, 10, 10)),
+                new Available(4, new KvHash(8, 3, 10, 10)));
+        checker.periodicCheck();
+        assertEquals(List.of(3L), alarms);
+    }
+
+    @Test
+    @Tag("SE-65")
+    void followerAheadOfLeaderRaisesAlarm() {
+        localHashes.add(HASH);
+        peers(10, new Available(2, new KvHash(7, 3, 10, 11)));
+        checker.periodicCheck();
+        peers(10, new Available(3, new KvHash(7, 4, 10, 10)));
+        checker.periodicCheck();
+        assertEquals(List.of(2L, 3L), alarms);
+    }
+
+    @Test
+    @Tag("SE-65")
+    void inconsistentLocalHashRaisesAlarmForLeader() {
+        localHashes.add(HASH);
+        localHashes.add(new KvHash(8, 3, 10, 10));
+        checker.periodicCheck();
+        assertEquals(List.of(1L), alarms);
+    }
+
+    private void addCompactionHashes(KvHash... hashes) {
+        compactionHashes.addAll(List.of(hashes));
+    }
+
+    @Test
+    @Tag("SE-67")
+    void compactionCheckStopsAtNewestHashKnownToAllPeers() {
+        KvHash older = new KvHash(5, 3, 8, 10);
+        addCompactionHashes(older, HASH);
+        responses =
+                Map.of(
+                        10L,
+                        List.of(new Available(2, HASH), new Unavailable(3, "future")),
+                        8L,
+                        List.of(new Available(2, older), new Available(3, older)));
+        checker.compactionCheck();
+        assertEquals(List.of(10L, 8L), requestedRevisions);
+        checker.compactionCheck();
+        assertEquals(List.of(10L, 8L, 10L), requestedRevisions, "8 is known to be good");
+        assertEquals(List.of(), alarms);
+    }
+
+    @Test
+    @Tag("SE-67")
+    void minorityHashRaisesAlarm() {
+        addCompactionHashes(HASH);
+        KvHash wrong = new KvHash(8, 3, 10, 10);
+        peers(10, new Available(2, HASH), new Available(3, wrong));
+        checker.compactionCheck();
+        assertEquals(List.of(3L), alarms);
+        alarms.clear();
+        peers(10, new Available(2, wrong), new Available(3, wrong));
+        checker.compactionCheck();
+        assertEquals(List.of(1L), alarms);
+    }
+
+    @Test
+    @Tag("SE-67")
+    void noMajorityRaisesAlarmForWholeCluster() {
+        addCompactionHashes(HASH);
+        peers(10, new Available(2, new KvHash(8, 3, 10, 10)));
+        checker.compactionCheck();
+        assertEquals(List.of(0L), alarms);
+    }
+
+    @Test
+    @Tag("SE-67")
+    void hashWithDifferentCompactRevisionIsIgnored() {
+        addCompactionHashes(HASH);
+        peers(10, new Available(2, new KvHash(8, 2, 10, 10)));
+        checker.compactionCheck();
+        assertEquals(List.of(), alarms);
+    }
+
+    /** The keys of the v2 API count in each of the three checks. */
+    @Test
+    @Tag("SE-65")
+    @Tag("SE-66")
+    @Tag("SE-67")
+    void v2StoreMismatchRaisesAlarm() {
+        v2Store.apply(new V2Command.Set("/1/a", "1", false, 0, false, 0), V2RecordSink.DISCARD);
+        localHashes.add(HASH);
+        peerV2Hashes.put(2L, v2Store.hash());
+        peerV2Hashes.put(3L, new V2StoreHash(v2Store.index(), 7));
+        checker.periodicCheck();
+        checker.compactionCheck();
+        assertEquals(List.of(3L, 3L), alarms);
+        assertThrows(StorageException.CorruptionException.class, checker::initialCheck);
+    }
+}

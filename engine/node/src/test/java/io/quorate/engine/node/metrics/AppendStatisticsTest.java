@@ -1,0 +1,103 @@
+package io.quorate.engine.node.metrics;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.engine.node.metrics.AppendStatistics.FollowerStats;
+import io.quorate.engine.node.metrics.AppendStatistics.Rate;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageType;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** Member 1 leads member 2. */
+final class AppendStatisticsTest {
+    private long millis = 7_000;
+    private final AppendStatistics statistics =
+            new AppendStatistics(() -> TimeUnit.MILLISECONDS.toNanos(millis));
+
+    @Test
+    @Tag("VM-13")
+    @Tag("VM-16")
+    void reportsLatencyInMilliseconds() {
+        assertEquals(new FollowerStats(0, 0, 0, 0, 0, 0, 0), statistics.followerStats(2));
+        append(5);
+        millis += 2;
+        append(6);
+        acknowledge(5);
+        append(7);
+        millis += 4;
+        acknowledge(6);
+        acknowledge(7);
+        assertEquals(new FollowerStats(4, 3, 1, 2, 4, 0, 3), statistics.followerStats(2));
+    }
+
+    @Test
+    @Tag("VM-13")
+    void lostMessageIsNotSampled() {
+        append(5);
+        statistics.failed(2);
+        millis += 1_000;
+        append(5);
+        millis += 1;
+        acknowledge(5);
+        assertEquals(new FollowerStats(1, 1, 0, 1, 1, 1, 1), statistics.followerStats(2));
+    }
+
+    @Test
+    @Tag("VM-12")
+    void rateCoversRecentMessagesAndDropsToZeroWhenIdle() {
+        for (int i = 0; i < 5; i++) {
+            append(i);
+            millis += 250;
+        }
+        assertEquals(new Rate(5, 5, 500), statistics.sent());
+        assertEquals(new Rate(0, 0, 0), statistics.received());
+        millis += 1_000;
+        assertEquals(new Rate(5, 0, 0), statistics.sent());
+    }
+
+    @Test
+    @Tag("VM-13")
+    void commitNoticeIsNotSampled() {
+        byte[] notice = {1};
+        statistics.sent(
+                new Message(
+                        MessageType.APP,
+                        2,
+                        1,
+                        1,
+                        1,
+                        4,
+                        List.of(),
+                        4,
+                        0,
+                        null,
+                        false,
+                        0,
+                        notice,
+                        List.of()),
+                10);
+        millis += 60_000;
+        append(5);
+        millis += 1;
+        acknowledge(5);
+        assertEquals(new FollowerStats(1, 1, 0, 1, 1, 0, 1), statistics.followerStats(2));
+    }
+
+    private void append(long index) {
+        statistics.sent(message(MessageType.APP, 2, 1, index), 100);
+    }
+
+    private void acknowledge(long index) {
+        statistics.received(message(MessageType.APP_RESP, 1, 2, index), 10);
+    }
+
+    private static Message message(MessageType type, long to, long from, long index) {
+        return new Message(
+                type, to, from, 1, 1, index, List.of(), 0, 0, null, false, 0, null, List.of());
+    }
+}

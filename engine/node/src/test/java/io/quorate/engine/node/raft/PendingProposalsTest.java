@@ -1,0 +1,80 @@
+package io.quorate.engine.node.raft;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.metrics.NodeMetrics;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdError;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.CompletableFuture;
+
+class PendingProposalsTest {
+    private final PendingProposals proposals =
+            new PendingProposals(new NodeMetrics(new MetricRegistry()));
+
+    @Test
+    void proposalFailsAtDeadline() {
+        PendingProposal proposal = compaction(1, 100);
+        proposals.add(proposal);
+        proposals.expire(99, deadline -> EtcdError.TIMEOUT);
+        assertFalse(proposal.future().isDone());
+        proposals.expire(100, deadline -> EtcdError.TIMEOUT);
+        assertTrue(proposal.future().isCompletedExceptionally());
+    }
+
+    @Test
+    @Tag("KV-41")
+    void detachedProposalDoesNotTimeOut() {
+        PendingProposal proposal = compaction(1, 100);
+        proposals.add(proposal);
+        assertTrue(proposals.detach(proposal));
+        proposals.expire(1000, deadline -> EtcdError.TIMEOUT);
+        proposals.close();
+        assertFalse(proposal.future().isDone());
+        assertEquals(0, proposals.count());
+        assertEquals(0, proposals.bytes());
+        assertFalse(proposals.detach(proposal));
+    }
+
+    @Test
+    void termBoundProposalFailsOnceALaterTermIsApplied() {
+        var pending = new PendingProposals(new NodeMetrics(new MetricRegistry()));
+        var revoke =
+                new PendingProposal(
+                        1,
+                        new Command.LeaseRevoke(9),
+                        Caller.ANONYMOUS,
+                        new byte[10],
+                        Long.MAX_VALUE,
+                        4,
+                        false,
+                        new CompletableFuture<>());
+        PendingProposal unbound = compaction(2, Long.MAX_VALUE);
+        pending.add(revoke);
+        pending.add(unbound);
+        pending.expireTermsBefore(4);
+        assertEquals(2, pending.count());
+        pending.expireTermsBefore(5);
+        assertTrue(revoke.future().isCompletedExceptionally());
+        assertTrue(pending.isPending(unbound));
+    }
+
+    private static PendingProposal compaction(long id, long deadline) {
+        return new PendingProposal(
+                id,
+                new Command.Compact(5, true),
+                Caller.ANONYMOUS,
+                new byte[10],
+                deadline,
+                0,
+                false,
+                new CompletableFuture<>());
+    }
+}

@@ -1,0 +1,175 @@
+package io.quorate.engine.node.runtime;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+
+@Timeout(60)
+class EventLoopThreadTest {
+    private static final Runnable STOP = () -> {};
+
+    private final TaskLoop loop = new TaskLoop();
+    private EventLoopThread worker;
+
+    @AfterEach
+    void stop() {
+        if (worker != null) {
+            loop.mailbox.post(STOP);
+            worker.join();
+        }
+    }
+
+    @Test
+    void idleLoopRunsInlineOnSubmittingThread() {
+        start(true);
+        assertSame(Thread.currentThread(), runTaskAndGetThread());
+        assertSame(Thread.currentThread(), runTaskAndGetThread(), "again");
+    }
+
+    @Test
+    void loopNeverRunsInlineUnlessAllowed() throws InterruptedException {
+        start(false);
+        BlockingQueue<Thread> executingThreads = new LinkedBlockingQueue<>();
+        loop.mailbox.post(() -> executingThreads.add(Thread.currentThread()));
+        assertNotSame(Thread.currentThread(), executingThreads.take());
+    }
+
+    @Test
+    void workSubmittedDuringIterationRunsOnLoopThread() throws InterruptedException {
+        start(true);
+        BlockingQueue<Thread> executingThreads = new LinkedBlockingQueue<>();
+        loop.mailbox.post(
+                () -> loop.mailbox.post(() -> executingThreads.add(Thread.currentThread())));
+        assertNotSame(Thread.currentThread(), executingThreads.take());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void iterationsNeverOverlapAndNoTaskIsLost(boolean inline) throws InterruptedException {
+        start(inline);
+        int writers = 4;
+        int tasksPerWriter = 30_000;
+        AtomicInteger inside = new AtomicInteger();
+        int[] done = new int[1]; // by the loop alone
+        CountDownLatch all = new CountDownLatch(writers * tasksPerWriter);
+        List<Thread> threads = new ArrayList<>();
+        for (int writer = 0; writer < writers; writer++) {
+            threads.add(
+                    Thread.ofVirtual()
+                            .start(() -> {
+                                for (int i = 0; i < tasksPerWriter; i++) {
+                                    loop.mailbox.post(() -> {
+                                        assertEquals(1, inside.incrementAndGet());
+                                        done[0]++;
+                                        inside.decrementAndGet();
+                                        all.countDown();
+                                    });
+                                }
+                            }));
+        }
+        all.await();
+        assertEquals(writers * tasksPerWriter, done[0]);
+        assertTrue(loop.failures.isEmpty(), loop.failures.toString());
+        for (Thread thread : threads) {
+            thread.join();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void joinFromInsideIterationReturnsImmediately(boolean inline) throws InterruptedException {
+        start(inline);
+        CountDownLatch returned = new CountDownLatch(1);
+        loop.mailbox.post(() -> {
+            worker.join();
+            returned.countDown();
+        });
+        returned.await();
+    }
+
+    @Test
+    void strayInterruptDoesNotStopLoop() throws InterruptedException {
+        start(false);
+        BlockingQueue<Thread> executingThreads = new LinkedBlockingQueue<>();
+        loop.mailbox.post(() -> executingThreads.add(Thread.currentThread()));
+        executingThreads.take().interrupt();
+        loop.mailbox.post(() -> executingThreads.add(Thread.currentThread()));
+        assertTrue(executingThreads.take().isAlive());
+    }
+
+    private void start(boolean inline) {
+        loop.inline = inline;
+        worker = EventLoopThread.start("loop", loop);
+        loop.awaitFirstIteration(worker);
+    }
+
+    /** Where the loop does a task that comes now. */
+    private Thread runTaskAndGetThread() {
+        BlockingQueue<Thread> executingThreads = new LinkedBlockingQueue<>();
+        loop.mailbox.post(() -> executingThreads.add(Thread.currentThread()));
+        Thread thread = executingThreads.poll();
+        assertFalse(thread == null, "not done on return");
+        return thread;
+    }
+
+    /** Runs what is posted. */
+    private static final class TaskLoop implements EventLoop {
+        private final Mailbox<Runnable> mailbox = new Mailbox<>();
+        private final Deque<Runnable> tasks = new ArrayDeque<>();
+        private final List<Throwable> failures = new ArrayList<>();
+        private boolean inline;
+
+        @Override
+        public boolean runOnce() {
+            mailbox.drainTo(tasks);
+            boolean more = true;
+            for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+                more &= task != STOP;
+                try {
+                    task.run();
+                } catch (Throwable t) {
+                    failures.add(t);
+                }
+            }
+            return more;
+        }
+
+        @Override
+        public boolean hasWork() {
+            return !mailbox.isEmpty();
+        }
+
+        @Override
+        public boolean canRunInline() {
+            return inline;
+        }
+
+        @Override
+        public void setWakeup(Runnable waker) {
+            mailbox.setWakeup(waker);
+        }
+
+        private void awaitFirstIteration(EventLoopThread worker) {
+            while (worker.isRunning()) {
+                Thread.onSpinWait();
+            }
+        }
+    }
+}

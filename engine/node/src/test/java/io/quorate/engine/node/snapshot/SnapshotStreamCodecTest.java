@@ -1,0 +1,144 @@
+package io.quorate.engine.node.snapshot;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.node.TestStorage;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StateStore.Durability;
+import io.quorate.spi.storage.WriteBatch;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/** A state as a stream, and streams that are none. */
+final class SnapshotStreamCodecTest {
+    private static final LogPosition POSITION = new LogPosition(7, 2);
+
+    @Test
+    void transfersAllRecordsOfAllKeyspaces() throws IOException {
+        byte[] stream = sampleStream();
+        try (StateStore target = store()) {
+            SnapshotInstaller installer = target.beginInstall(POSITION);
+            SnapshotStreamCodec.read(new ByteArrayInputStream(stream), installer);
+            installer.commit();
+            assertEquals(POSITION, target.applied());
+            try (ReadView view = target.view()) {
+                for (Keyspace keyspace : Keyspaces.ALL) {
+                    assertArrayEquals(value(keyspace), view.get(keyspace, key(1)));
+                    assertArrayEquals(new byte[0], view.get(keyspace, key(2)));
+                }
+            }
+            assertArrayEquals(stream, write(target));
+        }
+    }
+
+    @Test
+    void rejectsStreamTruncatedAtAnyOffset() throws IOException {
+        byte[] stream = sampleStream();
+        for (int length = 0; length < stream.length; length++) {
+            assertRejected(Arrays.copyOf(stream, length));
+        }
+    }
+
+    @Test
+    void rejectsTrailingBytes() throws IOException {
+        byte[] stream = sampleStream();
+        assertRejected(Arrays.copyOf(stream, stream.length + 1));
+    }
+
+    @Test
+    void rejectsMissingRecord() throws IOException {
+        byte[] stream = sampleStream();
+        int recordLength = 1 + Integer.BYTES + key(1).length + Integer.BYTES + valueLength(stream);
+        IOException rejection =
+                assertRejected(Arrays.copyOfRange(stream, recordLength, stream.length));
+        assertTrue(rejection.getMessage().contains("came with"), rejection.getMessage());
+    }
+
+    private static int valueLength(byte[] stream) {
+        return ByteBuffer.wrap(stream).getInt(1 + Integer.BYTES + key(1).length);
+    }
+
+    @Test
+    void rejectsRecordsOutOfOrder() throws IOException {
+        Keyspace keyspace = Keyspaces.ALL.getFirst();
+        ByteBuffer records = ByteBuffer.allocate(100);
+        for (int number = 2; number >= 1; number--) {
+            records.put((byte) keyspace.id());
+            records.putInt(key(number).length).put(key(number)).putInt(0);
+        }
+        records.put((byte) 0).putLong(2);
+        IOException rejection = assertRejected(Arrays.copyOf(records.array(), records.position()));
+        assertTrue(rejection.getMessage().contains("out of order"), rejection.getMessage());
+    }
+
+    @Test
+    void rejectsUnknownKeyspaceWithUpgradeHint() {
+        IOException rejection = assertRejected(new byte[] {127, 0});
+        assertTrue(rejection.getMessage().contains("upgrade this member"), rejection.getMessage());
+    }
+
+    @Test
+    void rejectsInvalidLengthBeforeAllocating() {
+        byte first = (byte) Keyspaces.ALL.getFirst().id();
+        assertRejected(new byte[] {first, -1, -1, -1, -1});
+        assertRejected(new byte[] {first, 0x7f, -1, -1, -1});
+    }
+
+    private static IOException assertRejected(byte[] stream) {
+        try (StateStore target = store();
+                SnapshotInstaller installer = target.beginInstall(POSITION)) {
+            return assertThrows(
+                    IOException.class,
+                    () -> SnapshotStreamCodec.read(new ByteArrayInputStream(stream), installer));
+        }
+    }
+
+    /** Of a state with two rows in each keyspace. */
+    private static byte[] sampleStream() throws IOException {
+        try (StateStore store = store()) {
+            WriteBatch batch = new WriteBatch();
+            for (Keyspace keyspace : Keyspaces.ALL) {
+                batch.put(keyspace, key(1), value(keyspace));
+                batch.put(keyspace, key(2), new byte[0]);
+            }
+            store.commit(batch, POSITION, Durability.SYNC).join();
+            return write(store);
+        }
+    }
+
+    private static byte[] write(StateStore store) throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        try (ReadView view = store.view()) {
+            SnapshotStreamCodec.write(view, out);
+        }
+        return out.toByteArray();
+    }
+
+    private static byte[] key(int number) {
+        return ("key" + number).getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static byte[] value(Keyspace keyspace) {
+        return keyspace.toString().getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static StateStore store() {
+        return new MemoryStorageProvider().openState(TestStorage.env(null));
+    }
+}

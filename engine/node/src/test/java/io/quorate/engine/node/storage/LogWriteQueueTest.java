@@ -1,0 +1,110 @@
+package io.quorate.engine.node.storage;
+
+import static io.quorate.engine.node.TestCluster.until;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.node.SimulatedLog;
+import io.quorate.engine.node.snapshot.OutgoingSnapshots;
+import io.quorate.engine.node.snapshot.SnapshotFormat;
+import io.quorate.engine.raft.protocol.ConfState;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.raft.protocol.HardState;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
+
+/** In which order the log gets what raft wants written, when a full disk takes some of it back. */
+@Tag("T22")
+class LogWriteQueueTest {
+    private final SimulatedLog log = new SimulatedLog();
+    private final LogWriteQueue writes =
+            new LogWriteQueue(
+                    new RaftLogStorage(
+                            log,
+                            bytes -> {},
+                            0,
+                            ConfState.EMPTY,
+                            new OutgoingSnapshots(() -> null, SnapshotFormat.NATIVE)),
+                    new DiskSpaceMonitor(1, List::of, alarm -> new CompletableFuture<>(), () -> {}),
+                    () -> {});
+
+    private void add(long first, long last, long term) {
+        List<Entry> entries =
+                LongStream.rangeClosed(first, last)
+                        .mapToObj(i -> new Entry(term, i, EntryType.NORMAL, new byte[] {1}))
+                        .toList();
+        writes.add(entries, new HardState(term, 0, 0), List.of());
+    }
+
+    private void awaitWrites(int count) {
+        for (int i = 0; i < count; i++) {
+            until(() -> writes.pollCompleted() != null);
+        }
+    }
+
+    private void retry() {
+        for (int i = 0; i < DiskSpaceMonitor.RETRY_TICKS; i++) {
+            writes.tick();
+        }
+    }
+
+    @Test
+    void retriedWritePrecedesLaterTruncation() {
+        add(1, 9, 5);
+        until(() -> log.durableIndex() == 9);
+        log.fill();
+        add(10, 20, 5);
+        until(() -> log.lastIndex() == 9);
+        log.freeSpace();
+        // There is space again, and nobody has looked yet.
+        add(8, 9, 6);
+        awaitWrites(1);
+        until(() -> writes.pollCompleted() == null && writes.isDiskFull());
+        assertEquals(5, log.term(9), "it comes behind what was refused");
+
+        retry();
+        awaitWrites(2);
+        assertFalse(writes.isDiskFull());
+        assertTrue(writes.isEmpty());
+        assertEquals(9, log.lastIndex());
+        assertEquals(6, log.term(8));
+        assertEquals(List.of(9, 11, 2), log.batchSizes());
+    }
+
+    @Test
+    void truncatingWriteIsInFlightAlone() {
+        add(1, 12, 5);
+        awaitWrites(1);
+        log.stall();
+        add(9, 9, 6);
+        add(10, 11, 6);
+        assertEquals(9, log.lastIndex(), "taken back, the first would leave 9 of term 5 before 10");
+        log.release();
+        awaitWrites(1);
+        assertEquals(11, log.lastIndex());
+        log.stall();
+        add(12, 13, 6);
+        add(13, 13, 7);
+        assertEquals(6, log.term(13));
+        log.release();
+        awaitWrites(3);
+        assertEquals(7, log.term(13));
+    }
+
+    @Test
+    void snapshotCommitIndexIsNotWrittenToOldLog() {
+        add(1, 9, 5);
+        awaitWrites(1);
+        writes.addBeforeSnapshot(new HardState(6, 7, 100));
+        awaitWrites(1);
+        assertEquals(new io.quorate.spi.storage.HardState(6, 7, 0), log.hardState());
+    }
+}

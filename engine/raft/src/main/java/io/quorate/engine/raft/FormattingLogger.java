@@ -1,0 +1,30 @@
+package io.quorate.engine.raft;
+
+/** Formats trace lines, and only those somebody wants. Members are written as {@code %x}. */
+final class FormattingLogger {
+    private final RaftLogger delegate;
+
+    FormattingLogger(RaftLogger delegate) {
+        this.delegate = delegate;
+    }
+
+    void debug(String format, Object... arguments) {
+        log(RaftLogger.Level.DEBUG, format, arguments);
+    }
+
+    void info(String format, Object... arguments) {
+        log(RaftLogger.Level.INFO, format, arguments);
+    }
+
+    void warn(String format, Object... arguments) {
+        log(RaftLogger.Level.WARN, format, arguments);
+    }
+
+    void error(String format, Object... arguments) {
+        log(RaftLogger.Level.ERROR, format, arguments);
+    }
+
+    private void log(RaftLogger.Level level, String format, Object... arguments) {
+        if (delegate.isEnabled(level)) delegate.log(level, format.formatted(arguments));
+    }
+}

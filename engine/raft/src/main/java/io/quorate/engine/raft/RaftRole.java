@@ -1,0 +1,9 @@
+package io.quorate.engine.raft;
+
+/** The role of a member. */
+public enum RaftRole {
+    FOLLOWER,
+    PRE_CANDIDATE,
+    CANDIDATE,
+    LEADER
+}

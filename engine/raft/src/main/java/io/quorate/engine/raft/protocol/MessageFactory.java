@@ -1,0 +1,323 @@
+package io.quorate.engine.raft.protocol;
+
+import io.quorate.engine.raft.RawNode;
+
+import java.util.List;
+
+/** Makes messages, each kind with the fields that it uses. */
+public final class MessageFactory {
+    static final byte[] COMMIT_NOTICE_CONTEXT = {1};
+    private static final byte[] NO_CONTEXT = new byte[0];
+
+    private MessageFactory() {}
+
+    /** A message without content. */
+    public static Message plain(MessageType type, long to, long from, long term) {
+        return create(type, to, from, term, 0, 0, List.of(), 0, null, false, 0, NO_CONTEXT);
+    }
+
+    /** An append without entries that wants no answer, unless it is rejected. */
+    public static Message commitNotice(
+            long to, long from, long term, EntryId previous, long commit) {
+        return create(
+                MessageType.APP,
+                to,
+                from,
+                term,
+                previous.term(),
+                previous.index(),
+                List.of(),
+                commit,
+                null,
+                false,
+                0,
+                COMMIT_NOTICE_CONTEXT);
+    }
+
+    public static Message append(
+            long to, long from, long term, EntryId previous, List<Entry> entries, long commit) {
+        return create(
+                MessageType.APP,
+                to,
+                from,
+                term,
+                previous.term(),
+                previous.index(),
+                entries,
+                commit,
+                null,
+                false,
+                0,
+                NO_CONTEXT);
+    }
+
+    public static Message appendAccepted(long to, long from, long term, long index) {
+        return create(
+                MessageType.APP_RESP,
+                to,
+                from,
+                term,
+                0,
+                index,
+                List.of(),
+                0,
+                null,
+                false,
+                0,
+                NO_CONTEXT);
+    }
+
+    public static Message appendRejected(long to, long from, long term, long index, EntryId hint) {
+        return create(
+                MessageType.APP_RESP,
+                to,
+                from,
+                term,
+                hint.term(),
+                index,
+                List.of(),
+                0,
+                null,
+                true,
+                hint.index(),
+                NO_CONTEXT);
+    }
+
+    public static Message snapshot(long to, long from, long term, Snapshot snapshot) {
+        return create(
+                MessageType.SNAP,
+                to,
+                from,
+                term,
+                0,
+                0,
+                List.of(),
+                0,
+                snapshot,
+                false,
+                0,
+                NO_CONTEXT);
+    }
+
+    public static Message heartbeat(long to, long from, long term, long commit, byte[] context) {
+        return create(
+                MessageType.HEARTBEAT,
+                to,
+                from,
+                term,
+                0,
+                0,
+                List.of(),
+                commit,
+                null,
+                false,
+                0,
+                context);
+    }
+
+    public static Message heartbeatResponse(long to, long from, long term, byte[] context) {
+        return create(
+                MessageType.HEARTBEAT_RESP,
+                to,
+                from,
+                term,
+                0,
+                0,
+                List.of(),
+                0,
+                null,
+                false,
+                0,
+                context);
+    }
+
+    /** A VOTE or PRE_VOTE. */
+    public static Message voteRequest(
+            MessageType type, long to, long from, long term, EntryId last, byte[] context) {
+        return create(
+                type,
+                to,
+                from,
+                term,
+                last.term(),
+                last.index(),
+                List.of(),
+                0,
+                null,
+                false,
+                0,
+                context);
+    }
+
+    /** A VOTE_RESP or PRE_VOTE_RESP. */
+    public static Message voteResponse(
+            MessageType type, long to, long from, long term, boolean reject) {
+        return create(type, to, from, term, 0, 0, List.of(), 0, null, reject, 0, NO_CONTEXT);
+    }
+
+    /** Proposed entries; without a term, for they are good for whatever leader they find. */
+    public static Message propose(long to, long from, List<Entry> entries) {
+        return create(MessageType.PROP, to, from, 0, 0, 0, entries, 0, null, false, 0, NO_CONTEXT);
+    }
+
+    /**
+     * A READ_INDEX; its context travels as the data of an entry.
+     *
+     * @param senderTerm the term in which {@code from} followed after the read had begun; 0 if
+     *     unknown. It is not the message's term, which must be 0 for a member of etcd to pass the
+     *     message on
+     */
+    public static Message readIndex(long to, long from, long senderTerm, List<Entry> context) {
+        return create(
+                MessageType.READ_INDEX,
+                to,
+                from,
+                0,
+                senderTerm,
+                0,
+                context,
+                0,
+                null,
+                false,
+                0,
+                NO_CONTEXT);
+    }
+
+    public static Message readIndexResponse(
+            long to, long from, long term, long index, List<Entry> context) {
+        return create(
+                MessageType.READ_INDEX_RESP,
+                to,
+                from,
+                term,
+                0,
+                index,
+                context,
+                0,
+                null,
+                false,
+                0,
+                NO_CONTEXT);
+    }
+
+    public static Message snapshotStatus(long from, boolean failed) {
+        return create(
+                MessageType.SNAP_STATUS,
+                0,
+                from,
+                0,
+                0,
+                0,
+                List.of(),
+                0,
+                null,
+                failed,
+                0,
+                NO_CONTEXT);
+    }
+
+    public static Message storageAppend(
+            long from,
+            HardState hardState,
+            List<Entry> entries,
+            Snapshot snapshot,
+            List<Message> responses) {
+        return new Message(
+                MessageType.STORAGE_APPEND,
+                RawNode.APPEND_THREAD,
+                from,
+                hardState.term(),
+                0,
+                0,
+                entries,
+                hardState.commit(),
+                hardState.vote(),
+                snapshot,
+                false,
+                0,
+                NO_CONTEXT,
+                responses);
+    }
+
+    /** What is stable once a STORAGE_APPEND is done; {@code last} is (0, 0) for no entries. */
+    public static Message storageAppendResponse(
+            long to, long term, EntryId last, Snapshot snapshot) {
+        return create(
+                MessageType.STORAGE_APPEND_RESP,
+                to,
+                RawNode.APPEND_THREAD,
+                term,
+                last.term(),
+                last.index(),
+                List.of(),
+                0,
+                snapshot,
+                false,
+                0,
+                NO_CONTEXT);
+    }
+
+    public static Message storageApply(long from, List<Entry> entries, List<Message> responses) {
+        return new Message(
+                MessageType.STORAGE_APPLY,
+                RawNode.APPLY_THREAD,
+                from,
+                0,
+                0,
+                0,
+                entries,
+                0,
+                0,
+                null,
+                false,
+                0,
+                NO_CONTEXT,
+                responses);
+    }
+
+    public static Message storageApplyResponse(long to, List<Entry> entries) {
+        return create(
+                MessageType.STORAGE_APPLY_RESP,
+                to,
+                RawNode.APPLY_THREAD,
+                0,
+                0,
+                0,
+                entries,
+                0,
+                null,
+                false,
+                0,
+                NO_CONTEXT);
+    }
+
+    private static Message create(
+            MessageType type,
+            long to,
+            long from,
+            long term,
+            long logTerm,
+            long index,
+            List<Entry> entries,
+            long commit,
+            Snapshot snapshot,
+            boolean reject,
+            long rejectHint,
+            byte[] context) {
+        return new Message(
+                type,
+                to,
+                from,
+                term,
+                logTerm,
+                index,
+                entries,
+                commit,
+                0,
+                snapshot,
+                reject,
+                rejectHint,
+                context,
+                List.of());
+    }
+}

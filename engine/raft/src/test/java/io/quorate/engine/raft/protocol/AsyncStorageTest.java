@@ -1,0 +1,179 @@
+package io.quorate.engine.raft.protocol;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.raft.MemoryLogStorage;
+import io.quorate.engine.raft.RaftConfig;
+import io.quorate.engine.raft.RaftLogger;
+import io.quorate.engine.raft.RaftRole;
+import io.quorate.engine.raft.RawNode;
+import io.quorate.engine.raft.TestGroup;
+import io.quorate.engine.raft.confchange.ConfChangeCodec;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.Random;
+
+/** A follower whose log and state work at their own pace while leaders come and go. */
+class AsyncStorageTest {
+    private final MemoryLogStorage storage = new MemoryLogStorage();
+    private final RawNode node = follower();
+
+    private RawNode follower() {
+        var conf = ConfState.ofVoters(List.of(1L, 2L, 3L));
+        storage.applySnapshot(new Snapshot(1, 1, conf, new byte[0]));
+        storage.setHardState(new HardState(1, 0, 1));
+        return new RawNode(
+                new RaftConfig(
+                        3,
+                        10,
+                        1,
+                        storage,
+                        1,
+                        true,
+                        1 << 20,
+                        1 << 20,
+                        0,
+                        256,
+                        0,
+                        false,
+                        false,
+                        false,
+                        false,
+                        new Random(1),
+                        RaftLogger.NONE));
+    }
+
+    private Message nextMessage(MessageType type) {
+        return node.ready().messages().stream()
+                .filter(message -> message.type() == type)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private void store(Message append) throws Exception {
+        storage.store(append);
+        for (var response : append.responses()) {
+            if (response.to() == 3) node.step(response);
+        }
+    }
+
+    /** A change that adds learner 4 is handed out for apply. */
+    private Message pendingConfChange() throws Exception {
+        var change = TestGroup.change("l4");
+        var entry = new Entry(2, 2, change.encoding(), ConfChangeCodec.encode(change));
+        node.step(MessageFactory.append(3, 1, 2, new EntryId(1, 1), List.of(entry), 2));
+        store(nextMessage(MessageType.STORAGE_APPEND));
+        return nextMessage(MessageType.STORAGE_APPLY);
+    }
+
+    private static Snapshot snapshotAt(long index, List<Long> learners) {
+        var voters = List.of(1L, 2L, 3L);
+        var conf = new ConfState(voters, learners, List.of(), List.of(), false);
+        return new Snapshot(index, 2, conf, new byte[0]);
+    }
+
+    @Test
+    void earlierConfChangeAppliesToPreSnapshotConfiguration() throws Exception {
+        var apply = pendingConfChange();
+        node.step(MessageFactory.snapshot(3, 1, 2, snapshotAt(50, List.of())));
+        var install = nextMessage(MessageType.STORAGE_APPEND);
+
+        // Learner 4 came with entry 2 and was gone by entry 50.
+        var change = ConfChangeCodec.decode(apply.entries().getFirst());
+        assertEquals(List.of(4L), node.applyConfChange(change).learners());
+        assertEquals(List.of(), node.status().conf().learners());
+        node.step(apply.responses().getFirst());
+        assertEquals(2, node.status().applied());
+
+        store(install);
+        assertEquals(50, node.status().applied());
+        assertEquals(List.of(), node.status().conf().learners());
+    }
+
+    @Test
+    void earlierApplyMayCompleteAfterSnapshotInstall() throws Exception {
+        var apply = pendingConfChange();
+        node.step(MessageFactory.snapshot(3, 1, 2, snapshotAt(50, List.of(4L))));
+        store(nextMessage(MessageType.STORAGE_APPEND));
+        node.step(apply.responses().getFirst());
+        assertEquals(50, node.status().applied());
+        assertEquals(List.of(4L), node.status().conf().learners());
+    }
+
+    @Test
+    @Tag("T17")
+    void secondSnapshotReplacesFirst() throws Exception {
+        node.step(MessageFactory.snapshot(3, 1, 2, snapshotAt(50, List.of())));
+        var first = nextMessage(MessageType.STORAGE_APPEND);
+        node.step(MessageFactory.snapshot(3, 1, 2, snapshotAt(80, List.of(4L))));
+        var second = nextMessage(MessageType.STORAGE_APPEND);
+        store(first);
+        assertEquals(50, node.status().applied());
+        assertTrue(node.raft.log.unstable().snapshot() != null);
+        store(second);
+        assertEquals(80, node.status().applied());
+        assertEquals(81, node.raft.log.firstIndex());
+        assertEquals(List.of(4L), node.status().conf().learners());
+    }
+
+    @Test
+    void doesNotCampaignWhileInstallingSnapshot() throws Exception {
+        node.step(MessageFactory.snapshot(3, 1, 2, snapshotAt(50, List.of())));
+        node.campaign();
+        assertEquals(RaftRole.FOLLOWER, node.status().softState().role());
+        store(nextMessage(MessageType.STORAGE_APPEND));
+        node.campaign();
+        assertEquals(RaftRole.CANDIDATE, node.status().softState().role());
+    }
+
+    /** The storage of a member does its writes in order, but its leaders may change meanwhile. */
+    @Test
+    void rewrittenEntryIsStableOnlyAfterLastWrite() throws Exception {
+        var before = new EntryId(1, 1);
+        var original = List.of(new Entry(2, 2, EntryType.NORMAL, new byte[] {1}));
+        var other = List.of(new Entry(3, 2, EntryType.NORMAL, new byte[] {2}));
+        node.step(MessageFactory.append(3, 1, 2, before, original, 1));
+        var first = nextMessage(MessageType.STORAGE_APPEND);
+        node.step(MessageFactory.append(3, 2, 3, before, other, 1));
+        var second = nextMessage(MessageType.STORAGE_APPEND);
+        // Leader of term 4 is the one of term 2 again, and commits what it made then.
+        node.step(MessageFactory.append(3, 1, 4, before, original, 2));
+        var third = nextMessage(MessageType.STORAGE_APPEND);
+
+        store(first);
+        // The same entry, but the write of the other one is still to come.
+        assertEquals(1, node.raft.log.unstable().size());
+        store(second);
+        assertEquals(1, node.raft.log.unstable().size());
+        store(third);
+        assertEquals(0, node.raft.log.unstable().size());
+        assertEquals(original, nextMessage(MessageType.STORAGE_APPLY).entries());
+    }
+
+    @Test
+    void appendResponseWaitsForStorage() throws Exception {
+        var entry = List.of(new Entry(2, 2, EntryType.NORMAL, new byte[] {1}));
+        node.step(MessageFactory.append(3, 1, 2, new EntryId(1, 1), entry, 1));
+        var messages = node.ready().messages();
+        assertEquals(1, messages.size());
+        var response = messages.getFirst().responses().getFirst();
+        assertEquals(MessageType.APP_RESP, response.type());
+        assertEquals(2, response.index());
+    }
+
+    @Test
+    void voteResponseWaitsForStorage() throws Exception {
+        var request =
+                MessageFactory.voteRequest(
+                        MessageType.VOTE, 3, 1, 2, new EntryId(1, 1), new byte[0]);
+        node.step(request);
+        var messages = node.ready().messages();
+        assertEquals(1, messages.size());
+        assertEquals(1, messages.getFirst().vote());
+        assertEquals(MessageType.VOTE_RESP, messages.getFirst().responses().getFirst().type());
+    }
+}

@@ -1,0 +1,112 @@
+package io.quorate.engine.raft.protocol;
+
+import static io.quorate.engine.raft.protocol.MessageType.APP;
+import static io.quorate.engine.raft.protocol.MessageType.APP_RESP;
+import static io.quorate.engine.raft.protocol.MessageType.HEARTBEAT;
+import static io.quorate.engine.raft.protocol.MessageType.READ_INDEX;
+import static io.quorate.engine.raft.protocol.MessageType.READ_INDEX_RESP;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.engine.raft.TestGroup;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** The messages that are spared, and where they must not be (ADR 28). */
+class MessageReductionTest {
+    private static final byte[] READ = {7};
+
+    private static List<MessageType> stabilizeAndRecord(TestGroup group) {
+        List<MessageType> sent = new ArrayList<>();
+        group.dropIf(message -> !sent.add(message.type()));
+        group.stabilize();
+        return sent;
+    }
+
+    @Test
+    void commitNoticeGetsNoResponse() throws Exception {
+        var group = new TestGroup(3);
+        group.elect(1).propose("x");
+        assertEquals(List.of(APP, APP, APP_RESP, APP_RESP, APP, APP), stabilizeAndRecord(group));
+        assertEquals(List.of("x"), group.get(3).applied);
+    }
+
+    @Test
+    void rejectedCommitNoticeTriggersResend() throws Exception {
+        var group = new TestGroup(3);
+        group.elect(1).propose("x");
+        group.get(1).processReady();
+        group.network.removeIf(message -> message.to() == 3);
+        group.stabilize();
+        assertEquals(List.of("x"), group.get(3).applied);
+    }
+
+    @Test
+    void lostAppendResponseIsRecoveredAfterHeartbeat() throws Exception {
+        var group = new TestGroup(3);
+        var leader = group.elect(1);
+        group.dropIf(message -> message.from() == 3);
+        leader.propose("x");
+        group.stabilize();
+        group.heal();
+        leader.tick(1);
+        group.stabilize();
+        assertEquals(leader.commit(), leader.progress(3).match());
+    }
+
+    @Test
+    @Tag("RA-04")
+    void followerReadTakesOneRoundTripWithThreeVoters() {
+        var group = new TestGroup(3);
+        var leader = group.elect(1);
+        group.get(2).node.readIndex(READ);
+        assertEquals(List.of(READ_INDEX, READ_INDEX_RESP), stabilizeAndRecord(group));
+        assertEquals(leader.commit(), group.get(2).reads.getFirst().index());
+    }
+
+    @Test
+    @Tag("RA-04")
+    void followerReadNeedsHeartbeatsWithFourOrFiveVoters() {
+        assertReadNeedsHeartbeats(new TestGroup(4), "", 2);
+        assertReadNeedsHeartbeats(new TestGroup(5), "", 2);
+    }
+
+    @Test
+    @Tag("RA-04")
+    void learnerReadNeedsHeartbeats() {
+        assertReadNeedsHeartbeats(new TestGroup(4), "l4", 4);
+    }
+
+    private static void assertReadNeedsHeartbeats(TestGroup group, String change, long reader) {
+        var leader = group.elect(1);
+        if (!change.isEmpty()) leader.node.applyConfChange(TestGroup.change(change));
+        group.isolate(1, reader);
+        group.get(reader).node.readIndex(READ);
+        group.stabilize();
+        assertEquals(List.of(), group.get(reader).reads);
+        group.heal();
+        leader.tick(1);
+        group.stabilize();
+        assertEquals(1, group.get(reader).reads.size());
+    }
+
+    @Test
+    @Tag("RA-04")
+    void readWithWrongOrMissingTermNeedsHeartbeats() {
+        var group = new TestGroup(3);
+        long term = group.elect(1).term();
+        group.dropIf(message -> message.type() == HEARTBEAT);
+        var context = List.of(new Entry(0, 0, EntryType.NORMAL, READ));
+        for (long senderTerm : new long[] {0, term - 1, term + 1}) {
+            group.deliver(MessageFactory.readIndex(1, 2, senderTerm, context));
+        }
+        // Nor does a member that passes a request on vouch for its sender.
+        group.deliver(MessageFactory.readIndex(3, 2, term + 1, context));
+        group.stabilize();
+        assertEquals(List.of(), group.get(2).reads);
+    }
+}

@@ -1,0 +1,124 @@
+package io.quorate.engine.server;
+
+import static java.lang.System.Logger.Level.INFO;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.server.bootstrap.InitialMembership;
+import io.quorate.engine.server.config.ServerConfig;
+
+import java.util.Map;
+
+/** The settings of a member as its log tells them. */
+final class ConfigLogFields {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+
+    private ConfigLogFields() {}
+
+    /**
+     * Logs what support asks for first (PK-20).
+     *
+     * @param isNew whether the data directory is new
+     * @param cluster that a new data directory begins with
+     */
+    static void logStartup(ServerConfig config, boolean isNew, InitialMembership cluster) {
+        ServerConfig.Raft raft = config.raft();
+        ServerConfig.Limits limits = config.limits();
+        Map<String, Object> fields =
+                LogFields.of(
+                        "etcd-version",
+                        ServerVersion.ETCD,
+                        "java-version",
+                        System.getProperty("java.version"),
+                        "java-vm",
+                        System.getProperty("java.vm.name"),
+                        "os",
+                        System.getProperty("os.name"),
+                        "arch",
+                        System.getProperty("os.arch"),
+                        "max-cpu-available",
+                        Runtime.getRuntime().availableProcessors(),
+                        "max-heap-bytes",
+                        Runtime.getRuntime().maxMemory(),
+                        "member-initialized",
+                        !isNew,
+                        "name",
+                        config.name(),
+                        "data-dir",
+                        config.dataDir(),
+                        "wal-dir",
+                        config.walDir().map(Object::toString).orElse(""),
+                        "member-dir",
+                        config.memberDir(),
+                        "storage-log",
+                        config.storage().log(),
+                        "storage-state",
+                        config.storage().state(),
+                        "heartbeat-interval",
+                        raft.heartbeat(),
+                        "election-timeout",
+                        raft.heartbeat().multipliedBy(raft.electionTicks()),
+                        "snapshot-count",
+                        raft.snapshotCount(),
+                        "snapshot-catchup-entries",
+                        raft.catchUpEntries());
+        fields.putAll(addresses(config));
+        fields.putAll(
+                LogFields.of(
+                        "initial-cluster",
+                        isNew ? cluster.toString() : "",
+                        "initial-cluster-state",
+                        config.bootstrap().existing() ? "existing" : "new",
+                        "initial-cluster-token",
+                        cluster.token(),
+                        "discovery",
+                        config.bootstrap().discovery(),
+                        "max-request-bytes",
+                        limits.maxRequestBytes(),
+                        "max-txn-ops",
+                        limits.maxTxnOps(),
+                        "max-concurrent-streams",
+                        limits.maxConcurrentStreams(),
+                        "quota-backend-bytes",
+                        config.maintenance().quotaBytes(),
+                        "auto-compaction",
+                        config.maintenance().autoCompaction().toString(),
+                        "corrupt-check",
+                        config.maintenance().corruptCheck().toString(),
+                        "pre-vote",
+                        raft.preVote()));
+        LOG.log(INFO, "starting an etcd server", fields);
+    }
+
+    /** Where the member listens, and what it tells others about that. */
+    static Map<String, Object> addresses(ServerConfig config) {
+        ServerConfig.Addresses addresses = config.addresses();
+        return LogFields.of(
+                "initial-advertise-peer-urls",
+                MemberUrl.toStrings(addresses.advertisePeer()),
+                "listen-peer-urls",
+                MemberUrl.toStrings(addresses.listenPeer()),
+                "advertise-client-urls",
+                MemberUrl.toStrings(addresses.advertiseClient()),
+                "listen-client-urls",
+                MemberUrl.toStrings(addresses.listenClient()),
+                "listen-client-http-urls",
+                MemberUrl.toStrings(addresses.listenClientHttp()),
+                "listen-metrics-urls",
+                MemberUrl.toStrings(addresses.listenMetrics()));
+    }
+
+    /** What tells this member from others of the same host. */
+    static Map<String, Object> identity(ServerConfig config) {
+        return LogFields.of(
+                "name",
+                config.name(),
+                "data-dir",
+                config.dataDir(),
+                "advertise-peer-urls",
+                MemberUrl.toStrings(config.addresses().advertisePeer()),
+                "advertise-client-urls",
+                MemberUrl.toStrings(config.addresses().advertiseClient()));
+    }
+}

@@ -1,0 +1,78 @@
+package io.quorate.engine.server.bootstrap;
+
+import static java.lang.System.Logger.Level.INFO;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.config.ServerConfig.Bootstrap;
+import io.quorate.engine.server.plugin.PluginCalls;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.spi.discovery.DiscoveryEnv;
+import io.quorate.spi.discovery.DiscoveryException;
+import io.quorate.spi.discovery.DiscoveryProvider;
+import io.quorate.spi.discovery.InitialCluster;
+import io.quorate.spi.plugin.Settings;
+
+import java.util.List;
+
+/** Asks a plugin for the members that found the cluster together with this one. */
+public final class MembershipDiscovery {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+
+    private MembershipDiscovery() {}
+
+    /**
+     * The members to begin with; a data directory that has been used knows them by itself, and
+     * nobody is asked.
+     *
+     * @param isNew whether the data directory is new
+     * @throws ConfigException when nothing is found, or nothing that fits this member
+     */
+    public static InitialMembership find(
+            ServerConfig config, PluginRegistry plugins, boolean isNew) {
+        List<MemberUrl> peerUrls = config.addresses().advertisePeer();
+        Bootstrap bootstrap = config.bootstrap();
+        if (!isNew) {
+            if (!bootstrap.discovery().equals(Bootstrap.STATIC)) {
+                LOG.log(
+                        INFO,
+                        "discovery token is ignored since cluster already initialized; valid logs"
+                                + " are found",
+                        LogFields.of("discovery", bootstrap.discovery()));
+            }
+            return InitialMembership.of(config.name(), peerUrls, bootstrap.token());
+        }
+        try {
+            DiscoveryProvider discovery = plugins.discovery(bootstrap.discovery());
+            var env =
+                    new Env(
+                            config.name(),
+                            MemberUrl.toStrings(peerUrls),
+                            bootstrap.token(),
+                            new Settings("discovery " + discovery.name(), bootstrap.settings()));
+            InitialCluster discovered =
+                    PluginCalls.run(
+                            "discovery",
+                            discovery,
+                            "find the members to begin with",
+                            () -> discovery.discover(env));
+            InitialMembership cluster = InitialMembership.of(discovered, config.name());
+            cluster.validate(peerUrls);
+            return cluster;
+        } catch (DiscoveryException | IllegalArgumentException e) {
+            throw new ConfigException(e.getMessage(), e);
+        }
+    }
+
+    /** What a discovery gets from the server. */
+    private record Env(String name, List<String> peerUrls, String token, Settings settings)
+            implements DiscoveryEnv {
+        @Override
+        public long memberId(String clusterToken) {
+            return MemberIds.member(peerUrls, clusterToken);
+        }
+    }
+}

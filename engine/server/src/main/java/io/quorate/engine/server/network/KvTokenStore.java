@@ -1,0 +1,156 @@
+package io.quorate.engine.server.network;
+
+import io.quorate.engine.node.Node;
+import io.quorate.engine.service.discovery.TokenStore;
+import io.quorate.engine.state.auth.AuthState;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Command.Compare;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.watch.WatchMessage;
+import io.quorate.engine.state.watch.WatchQuery;
+import io.quorate.engine.state.watch.WatchStream;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The tokens of a registry as keys of this member's cluster, at the places where etcd's discovery
+ * by the v3 API has them (D3-01): a token serves both ways to meet. All keys of a token hang on one
+ * lease, and go with it.
+ */
+final class KvTokenStore implements TokenStore {
+    private static final String SIZE = "_config/size";
+    private static final String MEMBERS = "members/";
+    private static final byte[] NONE = {};
+
+    private final Node node;
+
+    KvTokenStore(Node node) {
+        this.node = node;
+    }
+
+    private static byte[] key(String token, String name) {
+        return ("/_etcd/registry/" + token + "/" + name).getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** The end of all keys that begin with such a one, whose last character is a slash. */
+    private static byte[] prefixEnd(byte[] prefix) {
+        byte[] prefixEnd = prefix.clone();
+        prefixEnd[prefixEnd.length - 1]++;
+        return prefixEnd;
+    }
+
+    @Override
+    public void create(String token, int size, Duration ttl) {
+        Result lease = await(node.grantLease(0, ttl.toSeconds(), caller()));
+        put(key(token, SIZE), String.valueOf(size), ((Result.LeaseGrant) lease).id(), true);
+    }
+
+    @Override
+    public TokenState read(String token) {
+        await(node.readBarrier());
+        byte[] prefix = key(token, "");
+        var result = node.state().range(RangeQuery.range(prefix, prefixEnd(prefix)));
+        Optional<Entry> size =
+                result.kvs().stream()
+                        .map(kv -> entry(kv, prefix.length))
+                        .filter(entry -> entry.id().equals(SIZE))
+                        .findFirst();
+        List<Entry> members =
+                result.kvs().stream()
+                        .map(kv -> entry(kv, prefix.length))
+                        .filter(entry -> entry.id().startsWith(MEMBERS))
+                        .map(entry ->
+                                new Entry(
+                                        entry.id().substring(MEMBERS.length()),
+                                        entry.value(),
+                                        entry.createRevision(),
+                                        entry.modRevision()))
+                        .sorted(Comparator.comparingLong(Entry::createRevision))
+                        .toList();
+        return new TokenState(size, members, result.revision());
+    }
+
+    private static Entry entry(KeyValue kv, int prefix) {
+        String name = new String(kv.key(), StandardCharsets.UTF_8).substring(prefix);
+        String value = new String(kv.value(), StandardCharsets.UTF_8);
+        return new Entry(name, value, kv.createRevision(), kv.modRevision());
+    }
+
+    @Override
+    public boolean put(String token, String id, String value, boolean create) {
+        List<KeyValue> size = node.state().range(RangeQuery.single(key(token, SIZE))).kvs();
+        long lease = size.isEmpty() ? 0 : size.getFirst().lease();
+        return put(key(token, MEMBERS + id), value, lease, create);
+    }
+
+    private boolean put(byte[] key, String value, long lease, boolean create) {
+        byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
+        Command.Put put = new Command.Put(key, bytes, lease, false, false, false);
+        Compare absent =
+                new Compare(key, NONE, Command.Target.CREATE, Command.Relation.EQUAL, 0, NONE);
+        Result result =
+                propose(
+                        new Command.Txn(
+                                create ? List.of(absent) : List.of(),
+                                List.of(new Command.PutOp(put)),
+                                List.of()));
+        return ((Result.Txn) result).succeeded();
+    }
+
+    @Override
+    public void delete(String token, String id) {
+        propose(new Command.DeleteRange(key(token, MEMBERS + id), NONE, false));
+    }
+
+    @Override
+    public void awaitChange(String token, long revision, Duration timeout) {
+        byte[] prefix = key(token, MEMBERS);
+        Semaphore signals = new Semaphore(0);
+        long deadline = System.nanoTime() + timeout.toNanos();
+        try (WatchStream stream = node.state().watches().streamCount(signals::release)) {
+            stream.create(0, WatchQuery.range(prefix, prefixEnd(prefix), revision));
+            do {
+                for (WatchMessage message = stream.next();
+                        message != null;
+                        message = stream.next()) {
+                    if (!(message instanceof WatchMessage.Created)) return;
+                }
+            } while (signals.tryAcquire(deadline - System.nanoTime(), TimeUnit.NANOSECONDS));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private Result propose(Command command) {
+        return await(node.propose(command, caller()));
+    }
+
+    /** The registry's keys are the server's own, whoever may write others. */
+    private Caller caller() {
+        AuthState auth = node.state().auth();
+        return auth.enabled() ? new Caller("root", auth.revision()) : Caller.ANONYMOUS;
+    }
+
+    private static <T> T await(CompletableFuture<T> future) {
+        try {
+            return future.join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof EtcdException rejection) {
+                throw new UnavailableException(rejection.getMessage(), rejection);
+            }
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,118 @@
+package io.quorate.engine.server.network;
+
+import io.quorate.api.metrics.Counter;
+import io.quorate.api.metrics.Histogram;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.spi.transport.TransportMetrics;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** What the transport counts, under etcd's names (ME-23 to ME-26). */
+final class PeerMetrics implements TransportMetrics {
+    private static final double[] ROUND_TRIP_BUCKETS = Histogram.exponential(0.0001, 2, 16);
+    private static final double NANOS_PER_SECOND = 1e9;
+
+    private final MetricRegistry metrics;
+    private final String localId;
+
+    // By peer. Each message is counted, and the registry takes longer to find a series than raft to
+    // step the message.
+    private final Map<Long, Counter> sent = new ConcurrentHashMap<>();
+    private final Map<Long, Counter> received = new ConcurrentHashMap<>();
+
+    PeerMetrics(MetricRegistry metrics, long memberId) {
+        this.metrics = metrics;
+        this.localId = hex(memberId);
+    }
+
+    @Override
+    public void sent(long to, long bytes) {
+        sent.computeIfAbsent(to, this::sentBytes).add(bytes);
+    }
+
+    private Counter sentBytes(long to) {
+        return metrics.counter(
+                "etcd_network_peer_sent_bytes_total",
+                "The total number of bytes sent to peers.",
+                "To",
+                hex(to));
+    }
+
+    @Override
+    public void received(long from, long bytes) {
+        received.computeIfAbsent(from, this::receivedBytes).add(bytes);
+    }
+
+    private Counter receivedBytes(long from) {
+        return metrics.counter(
+                "etcd_network_peer_received_bytes_total",
+                "The total number of bytes received from peers.",
+                "From",
+                hex(from));
+    }
+
+    @Override
+    public void sendFailed(long to, long messages) {
+        metrics.counter(
+                        "etcd_network_peer_sent_failures_total",
+                        "The total number of send failures from peers.",
+                        "To",
+                        hex(to))
+                .add(messages);
+    }
+
+    @Override
+    public void receiveFailed(long from) {
+        metrics.counter(
+                        "etcd_network_peer_received_failures_total",
+                        "The total number of receive failures from peers.",
+                        "From",
+                        hex(from))
+                .increment();
+    }
+
+    @Override
+    public void roundTrip(long to, long nanos) {
+        metrics.histogram(
+                        "etcd_network_peer_round_trip_time_seconds",
+                        "Round-Trip-Time histogram between peers",
+                        ROUND_TRIP_BUCKETS,
+                        "To",
+                        hex(to))
+                .observe(nanos / NANOS_PER_SECOND);
+    }
+
+    @Override
+    public void connected(long to) {
+        active(to, 1);
+    }
+
+    @Override
+    public void disconnected(long to) {
+        active(to, 0);
+        metrics.counter(
+                        "etcd_network_disconnected_peers_total",
+                        "The total number of disconnected peers.",
+                        "Local",
+                        localId,
+                        "Remote",
+                        hex(to))
+                .increment();
+    }
+
+    private void active(long peer, int connections) {
+        metrics.gauge(
+                        "etcd_network_active_peers",
+                        "The current number of active peer connections.",
+                        "Local",
+                        localId,
+                        "Remote",
+                        hex(peer))
+                .set(connections);
+    }
+
+    private static String hex(long id) {
+        return Long.toHexString(id);
+    }
+}

@@ -1,0 +1,182 @@
+package io.quorate.engine.server.network;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.tls.TlsContexts;
+import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.node.peer.PeerHandler;
+import io.quorate.engine.node.peer.TransportFactory;
+import io.quorate.engine.node.snapshot.SnapshotFormat;
+import io.quorate.engine.server.compat.EtcdSnapshotFormat;
+import io.quorate.engine.server.plugin.PluginCalls;
+import io.quorate.spi.plugin.Settings;
+import io.quorate.spi.transport.HttpFallback;
+import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.Transport;
+import io.quorate.spi.transport.TransportEnv;
+import io.quorate.spi.transport.TransportMetrics;
+import io.quorate.spi.transport.TransportProvider;
+import io.quorate.spi.transport.TransportTls;
+
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+import javax.net.ssl.SSLSocketFactory;
+
+/** The peer addresses of a member, in the hands of the transport that was chosen. */
+public final class PeerNetwork implements TransportFactory {
+    private final TransportProvider provider;
+    private final Map<String, String> settings;
+    private final List<MemberUrl> listen;
+    private final List<MemberUrl> tcpUrls;
+    private final List<MemberUrl> unixUrls;
+    private final boolean reusePort;
+    private final ServerTls serverTls;
+    private final MetricRegistry metrics;
+    private final HttpFallback httpFallback;
+    private final Path incomingSnapshot;
+    // Set once, by the thread that starts the node.
+    private List<InetSocketAddress> bound = List.of();
+
+    /**
+     * @param reusePort whether other processes may listen there too
+     * @param httpFallback serves clients that come by HTTP
+     * @param incomingSnapshot where a snapshot of etcd lies while it is read
+     */
+    public PeerNetwork(
+            TransportProvider provider,
+            Map<String, String> settings,
+            List<MemberUrl> listen,
+            boolean reusePort,
+            ServerTls serverTls,
+            MetricRegistry metrics,
+            HttpFallback httpFallback,
+            Path incomingSnapshot) {
+        this.provider = provider;
+        this.settings = settings;
+        this.listen = listen;
+        this.tcpUrls = listen.stream().filter(url -> !url.isUnixSocket()).toList();
+        this.unixUrls = listen.stream().filter(MemberUrl::isUnixSocket).toList();
+        if (!unixUrls.isEmpty() && !provider.supportsUnixSockets()) {
+            throw new ConfigException(
+                    "cannot listen on %s: the transport \"%s\" has no sockets of the file system; use http or https for peers, or --transport=tcp"
+                            .formatted(unixUrls.getFirst(), provider.name()));
+        }
+        this.reusePort = reusePort;
+        this.serverTls = serverTls;
+        this.metrics = metrics;
+        this.httpFallback = httpFallback;
+        this.incomingSnapshot = incomingSnapshot;
+    }
+
+    @Override
+    public Transport open(long clusterId, Peer self, PeerHandler handler) {
+        Transport transport =
+                PluginCalls.run(
+                        "transport",
+                        provider,
+                        "serve " + String.join(",", MemberUrl.toStrings(listen)),
+                        () -> provider.open(new Env(clusterId, self), handler));
+        bound = transport.addresses();
+        return transport;
+    }
+
+    @Override
+    public boolean supportsEtcdPeers() {
+        return provider.supportsEtcdPeers();
+    }
+
+    @Override
+    public SnapshotFormat snapshotFormat() {
+        return supportsEtcdPeers()
+                ? new EtcdSnapshotFormat(incomingSnapshot)
+                : SnapshotFormat.NATIVE;
+    }
+
+    @Override
+    public Optional<SSLSocketFactory> sslSocketFactory() {
+        return serverTls.peer().map(TlsContexts::clientSocketFactory);
+    }
+
+    /** {@code host:port} of each address, with the ports that the system chose; then the files. */
+    public List<String> addresses() {
+        Stream<String> sockets =
+                bound.stream()
+                        .map(address ->
+                                MemberUrl.hostPort(
+                                        address.getAddress().getHostAddress(), address.getPort()));
+        return Stream.concat(sockets, unixUrls.stream().map(MemberUrl::hostPort)).toList();
+    }
+
+    private final class Env implements TransportEnv {
+        private final long clusterId;
+        private final Peer self;
+        private final TransportMetrics transportMetrics;
+
+        Env(long clusterId, Peer self) {
+            this.clusterId = clusterId;
+            this.self = self;
+            this.transportMetrics = new PeerMetrics(metrics, self.memberId());
+        }
+
+        @Override
+        public long clusterId() {
+            return clusterId;
+        }
+
+        @Override
+        public Peer self() {
+            return self;
+        }
+
+        @Override
+        public String version() {
+            return ServerVersion.ETCD;
+        }
+
+        @Override
+        public List<InetSocketAddress> listenAddresses() {
+            return tcpUrls.stream().map(MemberUrl::address).toList();
+        }
+
+        @Override
+        public List<String> unixListenUrls() {
+            return MemberUrl.toStrings(unixUrls);
+        }
+
+        @Override
+        public boolean reusePort() {
+            return reusePort;
+        }
+
+        @Override
+        public Settings settings() {
+            return new Settings("transport " + provider.name(), settings);
+        }
+
+        @Override
+        public Optional<TransportTls> tls() {
+            return serverTls.forTransport();
+        }
+
+        @Override
+        public boolean secure(int index) {
+            return tcpUrls.get(index).isSecure();
+        }
+
+        @Override
+        public TransportMetrics metrics() {
+            return transportMetrics;
+        }
+
+        @Override
+        public Optional<HttpFallback> httpFallback() {
+            return Optional.of(httpFallback);
+        }
+    }
+}

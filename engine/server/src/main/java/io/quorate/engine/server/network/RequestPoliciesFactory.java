@@ -1,0 +1,76 @@
+package io.quorate.engine.server.network;
+
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.config.ServerConfig.Audit;
+import io.quorate.engine.server.plugin.PluginCalls;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.service.policy.AuditTrail;
+import io.quorate.engine.service.policy.FileAuditListener;
+import io.quorate.engine.service.policy.RequestLimiter;
+import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.spi.audit.AuditListener;
+import io.quorate.spi.audit.AuditProvider;
+import io.quorate.spi.plugin.Settings;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** Opens what looks at the calls of clients, before anything else of the member is opened. */
+public final class RequestPoliciesFactory {
+    private RequestPoliciesFactory() {}
+
+    /**
+     * @throws ConfigException for an audit log that cannot be written, and for a plugin that is not
+     *     there or does not open
+     */
+    public static RequestPolicies open(
+            ServerConfig config, PluginRegistry plugins, MetricRegistry metrics) {
+        ServerConfig.Policies policies = config.policies();
+        Map<String, AuditListener> listeners = new LinkedHashMap<>();
+        Audit audit = policies.audit();
+        // The plugin first: what is wrong with it is seen before a file is made.
+        audit.plugin().ifPresent(name -> listeners.put(name, openPlugin(name, audit, plugins)));
+        audit.file().ifPresent(file -> listeners.put("file", openFile(file, audit)));
+        return new RequestPolicies(
+                listeners.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(new AuditTrail(audit.auditAll(), listeners, metrics)),
+                policies.limits().isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(new RequestLimiter(policies.limits(), metrics)));
+    }
+
+    private static AuditListener openPlugin(String name, Audit audit, PluginRegistry plugins) {
+        AuditProvider provider = plugins.audit(name);
+        Settings settings = new Settings("audit " + name, audit.settings());
+        return PluginCalls.run(
+                "audit",
+                provider,
+                "open its listener",
+                () -> {
+                    AuditListener listener = provider.open(settings);
+                    settings.rejectUnknown();
+                    return listener;
+                });
+    }
+
+    private static AuditListener openFile(Path path, Audit audit) {
+        try {
+            return new FileAuditListener(path, audit.rotation(), InstantSource.system());
+        } catch (IOException e) {
+            throw new ConfigException(
+                    "cannot write the audit log "
+                            + path
+                            + " ("
+                            + e
+                            + "); name a file in --audit-log that the server may write",
+                    e);
+        }
+    }
+}

@@ -1,0 +1,186 @@
+package io.quorate.engine.server.network;
+
+import static java.lang.System.Logger.Level.INFO;
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.tls.SelfSignedCertificates;
+import io.quorate.api.tls.TlsConfig;
+import io.quorate.api.tls.TlsContexts;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.config.ServerConfig.Security;
+import io.quorate.spi.transport.TransportTls;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.Optional;
+
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+
+/**
+ * Keys and trust of a member, read or made before anything is bound, so that a mistake among them
+ * ends the start (TL-01 to TL-15).
+ *
+ * @param client of the client addresses; empty for none
+ * @param peer of the peer addresses; empty for none
+ */
+public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer) {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+
+    /** Peers and clients, in the words of the log. */
+    private record ListenerGroup(
+            String name,
+            TlsConfig configured,
+            boolean auto,
+            List<MemberUrl> listen,
+            String plaintextScheme,
+            String authFlag) {}
+
+    /**
+     * @throws ConfigException in etcd's words, for files that cannot be used and for URLs that ask
+     *     for what is not there
+     */
+    public static ServerTls of(ServerConfig config) {
+        Security security = config.security();
+        ServerConfig.Addresses addresses = config.addresses();
+        ListenerGroup peers =
+                new ListenerGroup(
+                        "peer",
+                        security.peer(),
+                        security.peerAuto(),
+                        addresses.listenPeer(),
+                        "HTTP",
+                        "--peer-client-cert-auth");
+        ListenerGroup clients =
+                new ListenerGroup(
+                        "client",
+                        security.client(),
+                        security.clientAuto(),
+                        addresses.allClientListenUrls(),
+                        "http or unix",
+                        "--client-cert-auth");
+        Optional<TlsContexts> peer = contexts(peers, config);
+        for (MemberUrl url : peers.listen) {
+            if (url.isSecure() && peer.isEmpty()) {
+                throw new ConfigException(
+                        "cannot listen on TLS for "
+                                + url.hostPort()
+                                + ": KeyFile and CertFile are not presented (--peer-cert-file,"
+                                + " --peer-key-file)");
+            }
+        }
+        Optional<TlsContexts> client = contexts(clients, config);
+        for (MemberUrl url : clients.listen) {
+            if (url.isSecure() && client.isEmpty()) {
+                throw new ConfigException(
+                        "TLS key/cert (--cert-file, --key-file) must be provided for client url "
+                                + url
+                                + " with HTTPS scheme");
+            }
+        }
+        if (addresses.listenMetrics().stream().anyMatch(MemberUrl::isSecure) && client.isEmpty()) {
+            throw new ConfigException(
+                    "client TLS key/cert (--cert-file, --key-file) must be provided for metrics"
+                            + " secure url");
+        }
+        return new ServerTls(client, peer);
+    }
+
+    private static Optional<TlsContexts> contexts(ListenerGroup group, ServerConfig config) {
+        try {
+            config.security().tlsPolicy().checkCipherSuites();
+            TlsConfig files = files(group, config);
+            warnAboutPlaintextUrls(group, files);
+            if (files.isEmpty()) return Optional.empty();
+            TlsContexts contexts = new TlsContexts(files, config.security().tlsPolicy());
+            LOG.log(
+                    INFO,
+                    "starting with " + group.name + " TLS",
+                    LogFields.of(
+                            "tls-info",
+                            files.toString(),
+                            "cipher-suites",
+                            config.security().tlsPolicy().cipherSuites()));
+            return Optional.of(contexts);
+        } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
+            throw new ConfigException(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    private static TlsConfig files(ListenerGroup group, ServerConfig config)
+            throws IOException, GeneralSecurityException {
+        if (!group.auto) return group.configured;
+        if (!group.configured.isEmpty()) {
+            LOG.log(WARNING, "ignoring " + group.name + " auto TLS since certs given");
+            return group.configured;
+        }
+        Path directory = config.dataDir().resolve("fixtures").resolve(group.name);
+        List<String> hosts =
+                group.listen.stream()
+                        .filter(url -> !url.isUnixSocket())
+                        .map(MemberUrl::host)
+                        .toList();
+        return TlsConfig.of(
+                SelfSignedCertificates.loadOrGenerate(
+                        directory, hosts, config.security().selfSignedYears()));
+    }
+
+    /** Addresses without encryption although there are keys. */
+    private static void warnAboutPlaintextUrls(ListenerGroup group, TlsConfig files) {
+        for (MemberUrl url : group.listen) {
+            if (url.isSecure()) continue;
+            Object[] fields = {group.name + "-url", url.text()};
+            if (!files.isEmpty()) {
+                LOG.log(
+                        WARNING,
+                        "scheme is "
+                                + group.plaintextScheme
+                                + " while key and cert files are present; ignoring key and cert"
+                                + " files",
+                        LogFields.of(fields));
+            }
+            if (files.clientCertAuth()) {
+                LOG.log(
+                        WARNING,
+                        "scheme is "
+                                + group.plaintextScheme
+                                + " while "
+                                + group.authFlag
+                                + " is enabled; ignoring client cert auth for this URL",
+                        LogFields.of(fields));
+            }
+        }
+    }
+
+    /** Those of the peer addresses, as transports take them. */
+    Optional<TransportTls> forTransport() {
+        return peer.map(TransportAdapter::new);
+    }
+
+    private record TransportAdapter(TlsContexts contexts) implements TransportTls {
+        @Override
+        public SSLContext server() throws IOException {
+            return contexts.server();
+        }
+
+        @Override
+        public SSLContext client() throws IOException {
+            return contexts.client();
+        }
+
+        @Override
+        public SSLParameters serverParameters() {
+            return contexts.serverParameters();
+        }
+
+        @Override
+        public SSLParameters clientParameters() {
+            return contexts.clientParameters();
+        }
+    }
+}

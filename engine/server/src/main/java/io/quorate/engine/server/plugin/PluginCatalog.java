@@ -1,0 +1,122 @@
+package io.quorate.engine.server.plugin;
+
+import io.quorate.api.common.ClosestMatch;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.spi.plugin.Plugin;
+
+import java.util.Collection;
+import java.util.Map;
+import java.util.ServiceConfigurationError;
+import java.util.ServiceLoader;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** The installed plugins of one kind, by name. */
+final class PluginCatalog<P extends Plugin> {
+    private final String kindName;
+    private final Class<P> service;
+    private final Function<P, SpiVersion> builtFor;
+    private final SpiVersion version;
+    private final Map<String, P> byName = new TreeMap<>();
+
+    /**
+     * @param kindName what people call it
+     * @param builtFor the version of the SPI that a plugin was compiled with
+     * @param version that of this server
+     */
+    PluginCatalog(
+            String kindName,
+            Class<P> service,
+            Function<P, SpiVersion> builtFor,
+            SpiVersion version) {
+        this.kindName = kindName;
+        this.service = service;
+        this.builtFor = builtFor;
+        this.version = version;
+    }
+
+    /**
+     * Adds what a loader has.
+     *
+     * @param source for messages
+     * @param isFromSource whether a class is of that place, not inherited from another
+     * @return how many there were
+     * @throws ConfigException for two of one name, and for one that cannot be used
+     */
+    int add(String source, ServiceLoader<P> loader, Predicate<Class<?>> isFromSource) {
+        int before = byName.size();
+        try {
+            for (ServiceLoader.Provider<P> entry : loader.stream().toList()) {
+                if (isFromSource.test(entry.type())) add(entry.get());
+            }
+        } catch (ConfigException e) {
+            throw e;
+        } catch (ServiceConfigurationError | LinkageError | RuntimeException e) {
+            throw new ConfigException(
+                    "a %s plugin of %s cannot be made: %s; remove it, or install a version that fits this server, whose %s SPI is %s"
+                            .formatted(
+                                    kindName, source, PluginCalls.describe(e), kindName, version),
+                    e);
+        }
+        return byName.size() - before;
+    }
+
+    private void add(P plugin) {
+        SpiVersion required = builtFor.apply(plugin);
+        if (!version.supports(required)) {
+            throw new ConfigException(
+                    "%s plugin \"%s\" (%s) was built for version %s of the %s SPI; this server has version %s. Install %s"
+                            .formatted(
+                                    kindName,
+                                    plugin.name(),
+                                    PluginOrigin.of(plugin.getClass()).location(),
+                                    required,
+                                    kindName,
+                                    version,
+                                    required.major() == version.major()
+                                            ? "a newer server, or an older version of the plugin"
+                                            : "a version of the plugin for it"));
+        }
+        P other = byName.putIfAbsent(plugin.name(), plugin);
+        if (other != null) {
+            throw new ConfigException(
+                    "two %s plugins are called \"%s\": %s and %s; remove one of them"
+                            .formatted(
+                                    kindName,
+                                    plugin.name(),
+                                    PluginOrigin.of(other.getClass()).location(),
+                                    PluginOrigin.of(plugin.getClass()).location()));
+        }
+    }
+
+    String kindName() {
+        return kindName;
+    }
+
+    Class<P> service() {
+        return service;
+    }
+
+    /** All of them, by name. */
+    Collection<P> all() {
+        return byName.values();
+    }
+
+    /**
+     * @throws ConfigException for a name that is not there; the message lists those that are
+     */
+    P find(String name) {
+        P plugin = byName.get(name);
+        if (plugin != null) return plugin;
+        String suggestion =
+                ClosestMatch.find(name, byName.keySet())
+                        .map(n -> "; did you mean \"" + n + "\"?")
+                        .orElse(".");
+        String installed =
+                byName.isEmpty()
+                        ? " No such plugin is installed"
+                        : " Found: " + String.join(", ", byName.keySet());
+        throw new ConfigException("no " + kindName + " \"" + name + "\"" + suggestion + installed);
+    }
+}

@@ -1,0 +1,55 @@
+package io.quorate.engine.server.plugin;
+
+import java.lang.module.ModuleDescriptor;
+import java.net.URI;
+import java.nio.file.Path;
+import java.security.CodeSource;
+import java.util.Optional;
+
+/**
+ * Where a plugin comes from.
+ *
+ * @param version of its module, {@code unknown} when it names none
+ * @param location of its jar or folder of classes
+ */
+public record PluginOrigin(String version, String location) {
+    public static PluginOrigin of(Class<?> type) {
+        return new PluginOrigin(version(type), location(type));
+    }
+
+    /** The last one or two folders of the location: {@code lib/}, {@code plugins/acme}. */
+    String shortLocation() {
+        Path parent = Path.of(location).getParent();
+        if (parent == null || parent.getFileName() == null) return location;
+        Path grandparent = parent.getParent();
+        boolean inPluginDirectory =
+                grandparent != null
+                        && grandparent.getFileName() != null
+                        && grandparent.getFileName().toString().equals("plugins");
+        return inPluginDirectory ? "plugins/" + parent.getFileName() : parent.getFileName() + "/";
+    }
+
+    private static String version(Class<?> type) {
+        ModuleDescriptor descriptor = type.getModule().getDescriptor();
+        return Optional.ofNullable(descriptor)
+                .flatMap(ModuleDescriptor::rawVersion)
+                .orElse("unknown");
+    }
+
+    private static String location(Class<?> type) {
+        ModuleLayer layer = type.getModule().getLayer();
+        if (layer != null) {
+            return layer.configuration()
+                    .findModule(type.getModule().getName())
+                    .flatMap(module -> module.reference().location())
+                    .map(PluginOrigin::path)
+                    .orElse("unknown");
+        }
+        CodeSource source = type.getProtectionDomain().getCodeSource();
+        return source == null ? "unknown" : source.getLocation().getPath();
+    }
+
+    private static String path(URI location) {
+        return location.getScheme().equals("file") ? location.getPath() : location.toString();
+    }
+}

@@ -1,0 +1,259 @@
+package io.quorate.engine.server.storage;
+
+import io.quorate.api.common.DurableFiles;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.offline.SnapshotRestore;
+
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * The folders of a member: {@code member/log} and {@code member/state} in the data directory, for
+ * its owner alone (DD-03). Looks first and writes later, so that a directory that is refused is
+ * left as it was.
+ */
+public final class DataDirectory {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+
+    /** Permissions of every directory that holds data. */
+    static final FileAttribute<?> OWNER_ONLY =
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
+
+    private static final String MEMBER = "member";
+    private static final String PROXY = "proxy";
+
+    private final Path dataDir;
+    private final Path log;
+    private final Path state;
+    private final boolean isNew;
+
+    private DataDirectory(Path dataDir, Path log, Path state, boolean isNew) {
+        this.dataDir = dataDir;
+        this.log = log;
+        this.state = state;
+        this.isNew = isNew;
+    }
+
+    /** The folders of a member that does not exist yet; nothing is looked at. */
+    static DataDirectory ofNewMember(Path dataDir, Path log, Path state) {
+        return new DataDirectory(dataDir, log, state, true);
+    }
+
+    /**
+     * Looks at what is there.
+     *
+     * @throws ConfigException for a directory that this server must not touch
+     */
+    public static DataDirectory inspect(ServerConfig config) {
+        Path dataDir = config.dataDir();
+        requireSeparateLog(dataDir, config.logDir());
+        Set<String> names = names(dataDir);
+        requireComplete(dataDir);
+        boolean hasMember = names.contains(MEMBER);
+        for (String name : names) {
+            if (name.equals(MEMBER) || name.equals(PROXY)) continue;
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "found invalid file under data directory",
+                    LogFields.of("filename", name, "data-dir", dataDir));
+        }
+        if (names.contains(PROXY)) {
+            throw new ConfigException(
+                    hasMember
+                            ? "invalid datadir; both member and proxy directories exist"
+                            : "v2 http proxy has already been deprecated in 3.6 (" + dataDir + ")");
+        }
+        rejectEtcdData(config);
+        boolean isNew = names(config.logDir()).isEmpty() && names(config.stateDir()).isEmpty();
+        Map<String, Object> fields =
+                LogFields.of("data-dir", dataDir, "dir-type", hasMember ? MEMBER : "empty");
+        LOG.log(
+                System.Logger.Level.INFO,
+                hasMember
+                        ? "server has already been initialized"
+                        : "Initialize and start etcd server",
+                fields);
+        return new DataDirectory(dataDir, config.logDir(), config.stateDir(), isNew);
+    }
+
+    /** Whether neither the log nor the state has ever been written. */
+    public boolean isNew() {
+        return isNew;
+    }
+
+    public Path log() {
+        return log;
+    }
+
+    public Path state() {
+        return state;
+    }
+
+    /** The file of a snapshot that etcd sends, while it is read. */
+    public Path incomingSnapshot() {
+        return dataDir.resolve(MEMBER).resolve("incoming.db");
+    }
+
+    /** Makes the folders that are missing, and warns of those that others may enter. */
+    void create() {
+        for (Path path : List.of(dataDir, log, state)) {
+            try {
+                if (Files.isDirectory(path)) {
+                    checkPermissions(path);
+                } else {
+                    DurableFiles.createDirectories(path, OWNER_ONLY);
+                }
+            } catch (IOException e) {
+                throw new ConfigException(
+                        "cannot access data directory: mkdir " + path + ": " + reason(e), e);
+            }
+        }
+        if (!Files.isWritable(dataDir)) {
+            throw new ConfigException(
+                    "cannot access data directory: open "
+                            + dataDir.resolve(".touch")
+                            + ": permission denied");
+        }
+    }
+
+    private static void checkPermissions(Path path) throws IOException {
+        String permissions = PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
+        if (permissions.endsWith("------")) return;
+        LOG.log(
+                System.Logger.Level.WARNING,
+                "check file permission",
+                LogFields.of(
+                        "error",
+                        "directory \"%s\" exist, but the permission is \"d%s\". The recommended permission is \"-rwx------\" to prevent possible unprivileged access to the data"
+                                .formatted(path, permissions)));
+    }
+
+    /** Data of etcd itself is not ours to open, and far too good to be overwritten. */
+    private static void rejectEtcdData(ServerConfig config) {
+        if (!isEtcdFormat(config.memberDir())) return;
+        String converted = config.dataDir() + ".new";
+        throw new ConfigException(
+                config.memberDir()
+                        + " was written by etcd; this server has a format of its own. Stop that"
+                        + " etcd, convert its data with \"etcdutl snapshot restore "
+                        + config.dataDir()
+                        + " --data-dir "
+                        + converted
+                        + restoreFlags(config)
+                        + "\", and start this server with --data-dir "
+                        + converted);
+    }
+
+    /** Flags that tell {@code snapshot restore} of the members that this start was told of. */
+    private static String restoreFlags(ServerConfig config) {
+        String members = config.bootstrap().initialCluster();
+        if (members.isEmpty() || members.equals(SnapshotRestore.DEFAULT_CLUSTER)) return "";
+        String peerUrls = String.join(",", MemberUrl.toStrings(config.addresses().advertisePeer()));
+        return " --name "
+                + config.name()
+                + " --initial-cluster "
+                + members
+                + " --initial-advertise-peer-urls "
+                + peerUrls;
+    }
+
+    /**
+     * For tools that need no configuration.
+     *
+     * @throws ConfigException for a data directory of etcd's own, or an incomplete one
+     */
+    public static void requireQuorateFormat(Path dataDir) {
+        requireComplete(dataDir);
+        if (!isEtcdFormat(dataDir.resolve(MEMBER))) return;
+        throw new ConfigException(
+                dataDir
+                        + " was written by etcd; use the tools of that etcd, or convert it with"
+                        + " \"etcdutl snapshot restore "
+                        + dataDir
+                        + " --data-dir NEW\"");
+    }
+
+    /**
+     * Rejects a WAL directory whose files the next start would take for something else.
+     *
+     * @throws ConfigException if it has a name that is reserved in the data directory
+     */
+    static void requireSeparateLog(Path dataDir, Path logDir) {
+        Path data = dataDir.toAbsolutePath().normalize();
+        Path log = logDir.toAbsolutePath().normalize();
+        if (Stream.of("member/state", "member/snap", PROXY, StagedDataDirectory.STAGING)
+                .anyMatch(reserved -> log.startsWith(data.resolve(reserved)))) {
+            throw new ConfigException(
+                    "the WAL directory %s overlaps the data in %s; name a separate one"
+                            .formatted(logDir, dataDir));
+        }
+    }
+
+    private static void requireComplete(Path dataDir) {
+        if (!StagedDataDirectory.isIncomplete(dataDir)) return;
+        throw new ConfigException(
+                dataDir
+                        + " is incomplete: the \"snapshot restore\", \"migrate --into\" or"
+                        + " \"backup\" that writes it has failed, was interrupted, or is still"
+                        + " running; run that command again, or remove "
+                        + dataDir.resolve(StagedDataDirectory.STAGING)
+                        + " to start without its data");
+    }
+
+    /** Returns whether etcd wrote a member directory. {@code --wal-dir} may put our log in wal. */
+    private static boolean isEtcdFormat(Path memberDir) {
+        Set<String> names = names(memberDir);
+        return names.contains("snap")
+                || !names.contains("state") && !contents(memberDir.resolve("wal")).isEmpty();
+    }
+
+    /** Returns the names in a directory, without the {@code lost+found} of a mount point. */
+    static Set<String> contents(Path directory) {
+        Set<String> names = new TreeSet<>(names(directory));
+        names.remove("lost+found");
+        return names;
+    }
+
+    /** The names in a folder, none for a folder that is not there. */
+    public static Set<String> names(Path path) {
+        try (Stream<Path> entries = Files.list(path)) {
+            Set<String> names = new TreeSet<>();
+            entries.forEach(entry -> names.add(entry.getFileName().toString()));
+            return names;
+        } catch (NoSuchFileException e) {
+            return Set.of();
+        } catch (IOException e) {
+            throw new ConfigException(
+                    "failed to list data directory " + path + ": " + reason(e), e);
+        }
+    }
+
+    private static String reason(IOException failure) {
+        return switch (failure) {
+            case NoSuchFileException e -> "no such file or directory";
+            case NotDirectoryException e -> "not a directory";
+            case FileAlreadyExistsException e -> "not a directory";
+            case AccessDeniedException e -> "permission denied";
+            case FileSystemException e when e.getReason() != null ->
+                    e.getReason().substring(0, 1).toLowerCase(java.util.Locale.ROOT)
+                            + e.getReason().substring(1);
+            default -> failure.toString();
+        };
+    }
+}

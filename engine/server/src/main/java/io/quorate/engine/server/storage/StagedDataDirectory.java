@@ -1,0 +1,201 @@
+package io.quorate.engine.server.storage;
+
+import io.quorate.api.common.DurableFiles;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.spi.storage.DirectoryLock;
+import io.quorate.spi.storage.NioFileIo;
+import io.quorate.spi.storage.StorageException;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * A data directory that an offline command creates atomically. Not thread-safe.
+ *
+ * <p>The command writes to {@code member.incomplete} inside the data directory, which may therefore
+ * be a mount point, and {@link #commit} renames that to {@code member}. A member does not start
+ * while {@code member.incomplete} exists; it would otherwise start empty and with auth off. The
+ * next command with the same target discards the content and begins again.
+ *
+ * <p>A separate WAL directory may be on another file system, so it is written in place before the
+ * rename. An empty file of the same random name in both directories proves that its content belongs
+ * to the unfinished command. Without that proof it is never deleted.
+ */
+public final class StagedDataDirectory implements AutoCloseable {
+    /** Name of the staging directory in the data directory. */
+    static final String STAGING = "member.incomplete";
+
+    private static final String LOCK = "LOCK";
+    private static final String TOKEN_PREFIX = "incomplete-";
+
+    private final Path dataDir;
+    private final Path member;
+    private final Path staging;
+    private final Path logDir;
+    private final boolean separateLog;
+    private final boolean dataDirExisted;
+    private final String token;
+    private AutoCloseable lock;
+    private boolean started; // this command or an earlier one began to write
+    private boolean committed;
+
+    private StagedDataDirectory(Path dataDir, Optional<Path> walDir) {
+        this.dataDir = dataDir.toAbsolutePath();
+        this.member = this.dataDir.resolve("member");
+        this.staging = this.dataDir.resolve(STAGING);
+        Path log = walDir.orElseGet(() -> ServerConfig.logDir(dataDir)).toAbsolutePath();
+        this.separateLog = !log.normalize().startsWith(member.normalize());
+        this.logDir =
+                separateLog ? log : staging.resolve(member.normalize().relativize(log.normalize()));
+        this.dataDirExisted = Files.exists(dataDir);
+        this.started = Files.exists(staging);
+        this.token =
+                (started ? DataDirectory.names(staging) : Set.<String>of())
+                        .stream()
+                                .filter(name -> name.startsWith(TOKEN_PREFIX))
+                                .findFirst()
+                                .orElse(TOKEN_PREFIX + UUID.randomUUID());
+    }
+
+    /** Returns whether a command began to create this data directory and has not finished. */
+    public static boolean isIncomplete(Path dataDir) {
+        return Files.exists(dataDir.resolve(STAGING));
+    }
+
+    /**
+     * Returns a target that is not empty, if there is one. What an unfinished command left does not
+     * count, and neither does the {@code lost+found} of a mount point.
+     */
+    public static Optional<Path> occupied(Path dataDir, Optional<Path> walDir) {
+        StagedDataDirectory target = new StagedDataDirectory(dataDir, walDir);
+        if (target.isDataDirOccupied()) return Optional.of(dataDir);
+        return target.isLogDirOccupied() ? walDir : Optional.empty();
+    }
+
+    /**
+     * Reserves the target: from now on no member starts on it. Call this before any slow work.
+     *
+     * @param walDir directory of the log if it is not the default one
+     * @throws ConfigException if a target is {@link #occupied}, or another command is writing to it
+     */
+    public static StagedDataDirectory claim(Path dataDir, Optional<Path> walDir)
+            throws IOException {
+        StagedDataDirectory target = new StagedDataDirectory(dataDir, walDir);
+        if (target.dataDir.normalize().startsWith(target.logDir.normalize())) {
+            throw new ConfigException(
+                    "the WAL directory %s is or contains the data directory; name a separate one"
+                            .formatted(target.logDir));
+        }
+        walDir.ifPresent(log -> DataDirectory.requireSeparateLog(dataDir, log));
+        requireUnoccupied(dataDir, walDir);
+        DurableFiles.createDirectories(target.staging, DataDirectory.OWNER_ONLY);
+        try {
+            target.lock = new NioFileIo().lock(target.staging.resolve(LOCK));
+        } catch (StorageException.LockedException e) {
+            throw new ConfigException(
+                    "another command is writing to " + dataDir + "; wait for it, or stop it", e);
+        }
+        try {
+            // Another command may have committed between the check and the lock.
+            requireUnoccupied(dataDir, walDir);
+            return target;
+        } catch (RuntimeException e) {
+            try (target) {
+                throw e;
+            }
+        }
+    }
+
+    private static void requireUnoccupied(Path dataDir, Optional<Path> walDir) {
+        Optional<Path> occupied = occupied(dataDir, walDir);
+        if (occupied.isEmpty()) return;
+        throw new ConfigException(
+                occupied.get() + " is not empty; name a directory that is, or is not there yet");
+    }
+
+    private boolean isDataDirOccupied() {
+        for (String name : DataDirectory.contents(dataDir)) {
+            // The WAL directory may lie inside the data directory; it is checked separately.
+            boolean leadsToLog = logDir.normalize().startsWith(dataDir.resolve(name).normalize());
+            if (!name.equals(STAGING) && !(started && leadsToLog)) return true;
+        }
+        return false;
+    }
+
+    private boolean isLogDirOccupied() {
+        return separateLog && !DataDirectory.contents(logDir).isEmpty() && !ownsLogDir();
+    }
+
+    private boolean ownsLogDir() {
+        return separateLog && Files.exists(logDir.resolve(token));
+    }
+
+    /**
+     * Discards what an earlier command left and creates empty directories for the log and the
+     * state. Once this is called, a failure leaves the target in a state that no member starts on.
+     */
+    public DataDirectory begin() throws IOException {
+        started = true;
+        discard();
+        createToken(staging);
+        if (separateLog) {
+            DurableFiles.createDirectories(logDir, DataDirectory.OWNER_ONLY);
+            createToken(logDir);
+        }
+        DataDirectory directory =
+                DataDirectory.ofNewMember(dataDir, logDir, staging.resolve("state"));
+        directory.create();
+        return directory;
+    }
+
+    private void createToken(Path directory) throws IOException {
+        if (!Files.exists(directory.resolve(token))) Files.createFile(directory.resolve(token));
+        DurableFiles.syncDirectory(directory);
+    }
+
+    /** Publishes the data directory, durable on return. Both stores must be closed. */
+    public void commit() throws IOException {
+        DurableFiles.publish(staging, member);
+        committed = true;
+        // A crash may leave these three empty files behind; nothing reads them after the rename.
+        Files.deleteIfExists(member.resolve(token));
+        Files.deleteIfExists(member.resolve(LOCK));
+        if (separateLog) Files.deleteIfExists(logDir.resolve(token));
+    }
+
+    /** Frees the space of an unfinished copy. The staging directory and the tokens stay. */
+    private void discard() throws IOException {
+        for (String name : DataDirectory.contents(staging)) {
+            if (name.equals(LOCK) || name.equals(token)) continue;
+            DurableFiles.deleteTree(staging.resolve(name));
+        }
+        if (!ownsLogDir()) return;
+        for (String name : DataDirectory.contents(logDir)) {
+            if (!name.equals(token)) DurableFiles.deleteTree(logDir.resolve(name));
+        }
+    }
+
+    /** Releases the target. A command that failed before {@link #begin} leaves nothing behind. */
+    @Override
+    public void close() throws IOException {
+        try {
+            // The rename may have happened even if the commit failed afterwards.
+            if (committed || !Files.exists(staging)) return;
+            if (started) {
+                discard();
+            } else {
+                DurableFiles.deleteTree(staging);
+                if (!dataDirExisted && DataDirectory.contents(dataDir).isEmpty()) {
+                    Files.delete(dataDir);
+                }
+            }
+        } finally {
+            DirectoryLock.release(lock);
+        }
+    }
+}

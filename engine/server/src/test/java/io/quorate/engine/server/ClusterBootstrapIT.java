@@ -1,0 +1,269 @@
+package io.quorate.engine.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.MemberUpdateRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.config.ServerConfig.Bootstrap;
+import io.quorate.engine.server.config.ServerConfig.Cluster;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.Stores;
+import io.quorate.spi.storage.LogIdentity;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.Handler;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+
+/** Members find each other at their first start, or are told why not. */
+final class ClusterBootstrapIT extends ClusterTestBase {
+    @ParameterizedTest
+    @ValueSource(strings = {"tcp", "http2"})
+    @Tag("CS-01")
+    @Tag("CL-09")
+    @Tag("PE-01")
+    @Tag("PE-07")
+    @Tag("PE-10")
+    @Tag("PE-16")
+    @Tag("HT-02")
+    void threeMembersBootstrapAndAllServe(String plugin) throws Exception {
+        transport = plugin;
+        List<EtcdServer> servers = bootstrap("a", "b", "c");
+        put(servers.get(0), "key", "value");
+        for (EtcdServer server : servers) {
+            assertEquals("value", get(server, "key"));
+            assertEquals(3, members(server).size());
+            members(server).forEach(member -> assertEquals(1, member.getClientURLsCount()));
+        }
+        String body = httpGet(peers.get("a"), "/members");
+        assertTrue(body.startsWith("[{\"id\":"), body);
+        assertTrue(httpGet(peers.get("b"), "/version").contains("\"etcdcluster\":\"3.7.0\""));
+        assertTrue(httpGet(peers.get("b"), "/raft/probing").startsWith("{\"OK\":true,"));
+        assertNoClientEndpoints(peers.get("c"));
+    }
+
+    /** The addresses of peers serve raft, and pages of their own. */
+    private void assertNoClientEndpoints(MemberUrl peer) {
+        for (String path : List.of("/health", "/metrics", "/v3/kv/range", "/v2/keys")) {
+            assertThrows(IOException.class, () -> httpGet(peer, path), path);
+        }
+        ManagedChannel channel =
+                NettyChannelBuilder.forAddress(peer.host(), peer.port()).usePlaintext().build();
+        resources.add(channel::shutdownNow);
+        assertThrows(
+                StatusRuntimeException.class,
+                () ->
+                        KVGrpc.newBlockingStub(channel)
+                                .withDeadlineAfter(20, TimeUnit.SECONDS)
+                                .range(
+                                        RangeRequest.newBuilder()
+                                                .setKey(ByteString.copyFromUtf8("key"))
+                                                .setSerializable(true)
+                                                .build()));
+    }
+
+    @Test
+    @Tag("EX-06")
+    @Tag("EX-13")
+    void memberThatLostItsDataCannotBootstrapAgain() throws Exception {
+        List<EtcdServer> servers = bootstrap("a", "b", "c");
+        servers.get(2).close();
+        String message = startError(config("c", "again", false, Cluster.DEFAULT));
+        assertTrue(message.endsWith(" has already been bootstrapped"), message);
+    }
+
+    /** What a member says that does not start. */
+    private static String startError(ServerConfig config) {
+        return assertThrows(ConfigException.class, () -> EtcdServer.start(config)).getMessage();
+    }
+
+    /** Killed after the log was named and before anything was in it, a member starts once more. */
+    @Test
+    @Tag("CS-03")
+    @Tag("RC-09")
+    void interruptedFirstStartIsRepeated() throws Exception {
+        for (String name : List.of("a", "b", "c")) reserve(name);
+        Map<String, List<String>> urls = new TreeMap<>();
+        peers.forEach((name, url) -> urls.put(name, List.of(url.text())));
+        long clusterId =
+                MemberIds.cluster(
+                        MemberIds.initialMembers(urls, "t").stream()
+                                .map(io.quorate.engine.state.model.Member::id)
+                                .toList());
+        for (String name : List.of("a", "b", "c")) {
+            writeIdentityOnly(
+                    config(name, name, false, Cluster.DEFAULT), clusterId, urls.get(name));
+        }
+        List<EtcdServer> servers = bootstrap("a", "b", "c");
+        put(servers.get(0), "key", "value");
+
+        MemberUrl url = reserve("d");
+        retryChange(() -> addMember(servers.get(0), url.text()));
+        long id = memberAt(url.text(), servers.get(0)).getID();
+        writeIdentityOnly(config("d", "d", true, Cluster.DEFAULT), new LogIdentity(clusterId, id));
+        EtcdServer joined = start(config("d", "d", true, Cluster.DEFAULT));
+        joined.ready().get(60, TimeUnit.SECONDS);
+        assertEquals(id, joined.node().memberId());
+        assertEquals("value", get(joined, "key"));
+    }
+
+    @Test
+    void interruptedJoinResumesAfterTheMembershipHasChanged() throws Exception {
+        EtcdServer first = bootstrap("a").getFirst();
+        MemberUrl url = reserve("b");
+        retryChange(() -> addLearner(first, url.text()));
+        long id = memberAt(url.text(), first).getID();
+        // The command line of the first start names a member that has been removed since.
+        reserve("removed");
+        ServerConfig joiner = config("b", "b", true, Cluster.DEFAULT);
+        writeIdentityOnly(joiner, new LogIdentity(first.node().clusterId(), id));
+        start(joiner).ready().get(60, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void interruptedJoinResumesWhileThePeersAreDown() throws Exception {
+        EtcdServer first = bootstrap("a").getFirst();
+        MemberUrl url = reserve("b");
+        retryChange(() -> addLearner(first, url.text()));
+        var identity =
+                new LogIdentity(first.node().clusterId(), memberAt(url.text(), first).getID());
+        first.close();
+        ServerConfig joiner = config("b", "b", true, Cluster.DEFAULT);
+        writeIdentityOnly(joiner, identity);
+        EtcdServer joined = start(joiner);
+        start(config("a", "a", false, Cluster.DEFAULT));
+        joined.ready().get(60, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void memberCatchesUpAfterLeaderPeerUrlChanged() throws Exception {
+        EtcdServer first = bootstrap("a").getFirst();
+        MemberUrl url = reserve("b");
+        retryChange(() -> addLearner(first, url.text()));
+        ServerConfig learner = config("b", "b", true, Cluster.DEFAULT);
+        try (EtcdServer joined = start(learner)) {
+            joined.ready().get(60, TimeUnit.SECONDS);
+        }
+        var update =
+                MemberUpdateRequest.newBuilder()
+                        .setID(first.node().memberId())
+                        .addPeerURLs(reserve("a").text())
+                        .build();
+        retryChange(() -> cluster(first).memberUpdate(update));
+        first.close();
+        start(config("a", "a", false, Cluster.DEFAULT)).ready().get(60, TimeUnit.SECONDS);
+        start(learner).ready().get(60, TimeUnit.SECONDS);
+    }
+
+    private static void writeIdentityOnly(ServerConfig config, long clusterId, List<String> urls) {
+        writeIdentityOnly(config, new LogIdentity(clusterId, MemberIds.member(urls, "t")));
+    }
+
+    private static void writeIdentityOnly(ServerConfig config, LogIdentity identity) {
+        PluginRegistry plugins = PluginRegistry.load(config.storage().plugins());
+        Stores stores =
+                Stores.open(
+                        config.storage(),
+                        DataDirectory.inspect(config),
+                        plugins,
+                        (timing, nanos) -> {},
+                        failure -> {});
+        stores.log().initialize(identity);
+        stores.closeAll();
+    }
+
+    /** Two clusters at one address: each says so, and neither ends. */
+    @Test
+    @Tag("EX-08")
+    void clusterIdMismatchIsLoggedAndStopsNoMember() throws Exception {
+        List<EtcdServer> servers = bootstrap("a", "b", "c");
+        servers.get(2).close();
+        Set<String> messages = ConcurrentHashMap.newKeySet();
+        Handler handler = capturingHandler(messages);
+        Logger logger = Logger.getLogger("io.quorate.engine.node");
+        logger.addHandler(handler);
+        try {
+            ServerConfig defaults = config("c", "other", false, Cluster.DEFAULT);
+            String initialCluster = defaults.bootstrap().initialCluster();
+            EtcdServer otherClusterMember =
+                    start(
+                            new ServerConfig(
+                                    defaults.name(),
+                                    defaults.dataDir(),
+                                    defaults.walDir(),
+                                    defaults.addresses(),
+                                    new Bootstrap(initialCluster, false, "another-token"),
+                                    defaults.raft(),
+                                    defaults.limits(),
+                                    defaults.maintenance(),
+                                    defaults.storage(),
+                                    defaults.cluster()));
+            await(() ->
+                    messages.contains("request cluster ID mismatch")
+                            && messages.contains(
+                                    "request sent was ignored by remote peer due to cluster ID"
+                                            + " mismatch"));
+            put(servers.get(0), "key", "value");
+            assertEquals("value", get(servers.get(1), "key"));
+            assertFalse(otherClusterMember.terminated().isDone());
+        } finally {
+            logger.removeHandler(handler);
+        }
+    }
+
+    private static Handler capturingHandler(Set<String> messages) {
+        return new Handler() {
+            @Override
+            public void publish(LogRecord record) {
+                messages.add(record.getMessage());
+            }
+
+            @Override
+            public void flush() {}
+
+            @Override
+            public void close() {}
+        };
+    }
+
+    @Test
+    @Tag("CS-02")
+    @Tag("EX-07")
+    @Tag("RC-09")
+    void joinFailsIfPeersAreUnreachableOrMembershipDiffers() throws Exception {
+        reserve("a");
+        reserve("d");
+        String unreachable = startError(config("d", "d", true, Cluster.DEFAULT));
+        assertTrue(unreachable.startsWith("cannot fetch cluster info from peer urls"), unreachable);
+        peers.remove("d");
+        bootstrap("a");
+        reserve("d");
+        String notAdded = startError(config("d", "d", true, Cluster.DEFAULT));
+        assertTrue(notAdded.endsWith("member count is unequal"), notAdded);
+    }
+}

@@ -1,0 +1,350 @@
+package io.quorate.engine.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.MetadataUtils;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.proto.AuthEnableRequest;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.AuthUserGrantRoleRequest;
+import io.quorate.api.proto.AuthenticateRequest;
+import io.quorate.api.proto.ClusterGrpc;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.LeaseLeasesRequest;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.Member;
+import io.quorate.api.proto.MemberAddRequest;
+import io.quorate.api.proto.MemberPromoteRequest;
+import io.quorate.api.proto.MemberRemoveRequest;
+import io.quorate.api.proto.MemberUpdateRequest;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.SnapshotRequest;
+import io.quorate.api.proto.StatusRequest;
+import io.quorate.engine.server.config.ServerConfig.Cluster;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Members join, are promoted, changed and removed while the cluster serves. */
+final class ClusterMembershipIT extends ClusterTestBase {
+    @Test
+    @Tag("RC-06")
+    @Tag("CL-01")
+    @Tag("CL-10")
+    @Tag("CL-11")
+    @Tag("CL-14")
+    @Tag("RC-05")
+    @Tag("RC-09")
+    @Tag("EX-03")
+    @Tag("GS-13")
+    @Tag("ER-55")
+    void learnerJoinsIsPromotedAndRemoved() throws Exception {
+        EtcdServer first = bootstrap("a").getFirst();
+        put(first, "key", "value");
+        MemberUrl url = reserve("b");
+        retryChange(() -> addLearner(first, url.text()));
+        Member added = memberAt(url.text(), first);
+        assertEquals("", added.getName());
+        assertRejected(
+                "etcdserver: too many learner members in cluster",
+                Status.Code.FAILED_PRECONDITION,
+                () ->
+                        cluster(first)
+                                .memberAdd(
+                                        MemberAddRequest.newBuilder()
+                                                .addPeerURLs("http://127.0.0.1:1")
+                                                .setIsLearner(true)
+                                                .build()));
+        EtcdServer second = start(config("b", "b", true, Cluster.DEFAULT));
+        second.ready().get(60, TimeUnit.SECONDS);
+        assertTrue(second.node().status().learner());
+        assertLearnerRestrictions(second);
+        retryChange(() ->
+                cluster(first)
+                        .memberPromote(
+                                MemberPromoteRequest.newBuilder().setID(added.getID()).build()));
+        assertEquals(2, members(first).size());
+        await(() -> !second.node().isLearner());
+        assertRejected(
+                "etcdserver: can only promote a learner member",
+                Status.Code.FAILED_PRECONDITION,
+                () ->
+                        cluster(second)
+                                .memberPromote(
+                                        MemberPromoteRequest.newBuilder()
+                                                .setID(added.getID())
+                                                .build()));
+        put(second, "key", "other");
+        assertEquals("other", get(first, "key"));
+        // The two must have been connected for five seconds (RC-03).
+        retryChange(() ->
+                cluster(first)
+                        .memberRemove(
+                                MemberRemoveRequest.newBuilder().setID(added.getID()).build()));
+        second.terminated().get(60, TimeUnit.SECONDS);
+        put(first, "key", "alone");
+        // On its old data it hears the same again, and ends in order again.
+        EtcdServer again = start(config("b", "b", true, Cluster.DEFAULT));
+        again.terminated().get(60, TimeUnit.SECONDS);
+    }
+
+    /** A client writes all the time, and no member that was removed is ever one again. */
+    @Test
+    @Tag("T15")
+    void reconfigurationUnderLoadNeverRestoresRemovedMember() throws Exception {
+        List<EtcdServer> servers = new ArrayList<>(bootstrap("a", "b", "c"));
+        EtcdServer leader = leaderOf(servers);
+        int leaderIndex = servers.indexOf(leader);
+        String name = List.of("a", "b", "c").get(leaderIndex);
+        EtcdServer survivor = servers.get((leaderIndex + 1) % 3);
+        AtomicBoolean stopped = new AtomicBoolean();
+        var kv = KVGrpc.newBlockingStub(channel(survivor));
+        CompletableFuture<Integer> writer =
+                CompletableFuture.supplyAsync(() -> writeUntil(stopped, kv));
+
+        retryChange(() -> addLearner(survivor, "http://127.0.0.1:1"));
+        long id = memberAt("http://127.0.0.1:1", survivor).getID();
+        MemberUrl url = reserve("d");
+        MemberUpdateRequest update =
+                MemberUpdateRequest.newBuilder().setID(id).addPeerURLs(url.text()).build();
+        retryChange(() -> cluster(survivor).memberUpdate(update));
+        Member updated = members(survivor).stream().filter(m -> m.getID() == id).findFirst().get();
+        assertTrue(updated.getIsLearner());
+        assertEquals(List.of(url.text()), updated.getPeerURLsList());
+        MemberPromoteRequest promotion = MemberPromoteRequest.newBuilder().setID(id).build();
+        assertRejected(
+                LEARNER_NOT_READY,
+                Status.Code.FAILED_PRECONDITION,
+                () -> cluster(survivor).memberPromote(promotion));
+        EtcdServer joined = start(config("d", "d", true, Cluster.DEFAULT));
+        joined.ready().get(60, TimeUnit.SECONDS);
+        retryChange(() -> cluster(survivor).memberPromote(promotion));
+
+        long removed = leader.node().memberId();
+        MemberRemoveRequest removal = MemberRemoveRequest.newBuilder().setID(removed).build();
+        retryChange(() -> cluster(survivor).memberRemove(removal));
+        leader.terminated().get(60, TimeUnit.SECONDS);
+        EtcdServer zombie = start(config(name, name, false, Cluster.DEFAULT));
+        zombie.terminated().get(60, TimeUnit.SECONDS);
+
+        retryChange(() -> addMember(survivor, peers.get(name).text()));
+        EtcdServer again = start(config(name, "again", true, Cluster.DEFAULT));
+        again.ready().get(60, TimeUnit.SECONDS);
+        stopped.set(true);
+        int written = writer.get(60, TimeUnit.SECONDS);
+
+        servers.set(leaderIndex, again);
+        servers.add(joined);
+        for (EtcdServer server : servers) {
+            assertEquals("x", get(server, "w" + (written - 1)));
+            List<Member> members = members(server);
+            assertEquals(4, members.size());
+            assertTrue(members.stream().noneMatch(m -> m.getIsLearner() || m.getID() == removed));
+        }
+        await(() ->
+                servers.stream().map(s -> s.node().state().hashKv(0).hash()).distinct().count()
+                        == 1);
+    }
+
+    /** What is not answered is written again. */
+    private static int writeUntil(AtomicBoolean stopped, KVGrpc.KVBlockingStub kv) {
+        int written = 0;
+        while (!stopped.get() || written == 0) {
+            try {
+                PutRequest.Builder put =
+                        PutRequest.newBuilder().setValue(ByteString.copyFromUtf8("x"));
+                kv.withDeadlineAfter(20, TimeUnit.SECONDS)
+                        .put(put.setKey(ByteString.copyFromUtf8("w" + written)).build());
+                written++;
+            } catch (StatusRuntimeException noLeader) {
+                assertTrue(
+                        Set.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED)
+                                .contains(noLeader.getStatus().getCode()),
+                        noLeader::toString);
+            }
+        }
+        return written;
+    }
+
+    private void assertLearnerRestrictions(EtcdServer learner) {
+        RangeRequest serializable =
+                RangeRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("key"))
+                        .setSerializable(true)
+                        .build();
+        var kv = KVGrpc.newBlockingStub(channel(learner)).withDeadlineAfter(60, TimeUnit.SECONDS);
+        assertEquals("value", kv.range(serializable).getKvs(0).getValue().toStringUtf8());
+        var maintenance =
+                MaintenanceGrpc.newBlockingStub(channel(learner))
+                        .withDeadlineAfter(60, TimeUnit.SECONDS);
+        assertTrue(maintenance.status(StatusRequest.getDefaultInstance()).getIsLearner());
+        assertTrue(maintenance.snapshot(SnapshotRequest.getDefaultInstance()).hasNext());
+        for (Action call :
+                List.<Action>of(
+                        () -> get(learner, "key"),
+                        () -> put(learner, "key", "x"),
+                        () -> kv.rangeStream(serializable).next(),
+                        () -> members(learner),
+                        () ->
+                                LeaseGrpc.newBlockingStub(channel(learner))
+                                        .leaseLeases(LeaseLeasesRequest.getDefaultInstance()))) {
+            assertRejected(
+                    "etcdserver: rpc not supported for learner",
+                    Status.Code.FAILED_PRECONDITION,
+                    call);
+        }
+    }
+
+    @Test
+    @Tag("CL-02")
+    @Tag("CL-03")
+    @Tag("CL-04")
+    @Tag("CL-07")
+    @Tag("RC-02")
+    @Tag("ER-18")
+    @Tag("ER-19")
+    void unsafeChangesAreRejectedWithEtcdErrors() throws Exception {
+        EtcdServer first = bootstrap("a").getFirst();
+        for (String bad : List.of("127.0.0.1:1", "ftp://a:1", "http://a", "http://a:1/x")) {
+            assertRejected(
+                    "etcdserver: given member URLs are invalid",
+                    Status.Code.INVALID_ARGUMENT,
+                    () -> addMember(first, bad));
+        }
+        assertRejected(
+                "etcdserver: Peer URLs already exists",
+                Status.Code.FAILED_PRECONDITION,
+                () -> addMember(first, peers.get("a").text()));
+        assertRejected(
+                "etcdserver: member not found",
+                Status.Code.NOT_FOUND,
+                () ->
+                        cluster(first)
+                                .memberUpdate(
+                                        MemberUpdateRequest.newBuilder()
+                                                .setID(7)
+                                                .addPeerURLs("http://127.0.0.1:1")
+                                                .build()));
+        // A cluster of one may grow, but not again before the second has started.
+        addMember(first, "http://127.0.0.1:1");
+        assertRejected(
+                "etcdserver: re-configuration failed due to not enough started members",
+                Status.Code.UNKNOWN,
+                () -> addMember(first, "http://127.0.0.1:2"));
+    }
+
+    /** A follower passes the caller's token on, and the leader judges again. */
+    @Test
+    @Tag("CL-10")
+    @Tag("CL-13")
+    @Tag("PE-02")
+    void followerForwardsPromotionWithCallerToken() throws Exception {
+        List<EtcdServer> servers = bootstrap("a", "b", "c");
+        EtcdServer leader = leaderOf(servers);
+        EtcdServer follower = servers.stream().filter(s -> s != leader).findFirst().orElseThrow();
+        MemberUrl url = reserve("d");
+        retryChange(() -> addLearner(follower, url.text()));
+        long id = memberAt(url.text(), follower).getID();
+        EtcdServer learner = start(config("d", "d", true, Cluster.DEFAULT));
+        learner.ready().get(60, TimeUnit.SECONDS);
+        AuthGrpc.AuthBlockingStub auth =
+                AuthGrpc.newBlockingStub(channel(follower)).withDeadlineAfter(60, TimeUnit.SECONDS);
+        for (String user : List.of("root", "somebody")) {
+            AuthUserAddRequest add =
+                    AuthUserAddRequest.newBuilder().setName(user).setPassword("secret").build();
+            retryChange(() -> auth.userAdd(add));
+        }
+        AuthUserGrantRoleRequest grant =
+                AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build();
+        retryChange(() -> auth.userGrantRole(grant));
+        retryChange(() -> auth.authEnable(AuthEnableRequest.getDefaultInstance()));
+        MemberPromoteRequest promote = MemberPromoteRequest.newBuilder().setID(id).build();
+        assertRejected(
+                "etcdserver: user name is empty",
+                Status.Code.INVALID_ARGUMENT,
+                () -> cluster(follower).memberPromote(promote));
+        assertRejected(
+                "etcdserver: permission denied",
+                Status.Code.PERMISSION_DENIED,
+                () -> asUser("somebody", auth, cluster(follower)).memberPromote(promote));
+        retryChange(() -> asUser("root", auth, cluster(follower)).memberPromote(promote));
+        await(() -> !learner.node().isLearner());
+        assertRejected(
+                "etcdserver: can only promote a learner member",
+                Status.Code.FAILED_PRECONDITION,
+                () -> asUser("root", auth, cluster(follower)).memberPromote(promote));
+    }
+
+    private static ClusterGrpc.ClusterBlockingStub asUser(
+            String user, AuthGrpc.AuthBlockingStub auth, ClusterGrpc.ClusterBlockingStub stub) {
+        String token =
+                auth.authenticate(
+                                AuthenticateRequest.newBuilder()
+                                        .setName(user)
+                                        .setPassword("secret")
+                                        .build())
+                        .getToken();
+        Metadata headers = new Metadata();
+        headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
+        return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+
+    @Test
+    @Tag("CL-05")
+    @Tag("ER-53")
+    void addIsRejectedWhileMemberIsDown() throws Exception {
+        List<EtcdServer> servers = bootstrap("a", "b", "c");
+        EtcdServer first = servers.get(0);
+        EtcdServer stoppedMember = servers.get(2);
+        stoppedMember.close();
+        // Until a ping fails, a member that is gone counts as connected.
+        String active =
+                "\netcd_network_active_peers{Local=\"%x\",Remote=\"%x\"} 1\n"
+                        .formatted(first.node().memberId(), stoppedMember.node().memberId());
+        await(() -> !httpGet(first.clientUrls().getFirst(), "/metrics").contains(active));
+        assertRejected(
+                "etcdserver: unhealthy cluster",
+                Status.Code.UNAVAILABLE,
+                () -> addMember(first, "http://127.0.0.1:1"));
+    }
+
+    @Test
+    @Tag("RC-06")
+    @Tag("CL-06")
+    @Tag("ER-23")
+    @Tag("SE-52")
+    void learnerCountIsLimitedByMaxLearners() throws Exception {
+        EtcdServer first = bootstrap("a").get(0);
+        retryChange(() -> addLearner(first, "http://127.0.0.1:1"));
+        assertRejected(
+                "etcdserver: too many learner members in cluster",
+                Status.Code.FAILED_PRECONDITION,
+                () -> addLearner(first, "http://127.0.0.1:2"));
+        first.close();
+        Cluster twoLearners = new Cluster(transport, Map.of(), true, 2, false, true);
+        EtcdServer again = start(config("a", "a", false, twoLearners));
+        again.ready().get(60, TimeUnit.SECONDS);
+        retryChange(() -> addLearner(again, "http://127.0.0.1:2"));
+        assertRejected(
+                "etcdserver: too many learner members in cluster",
+                Status.Code.FAILED_PRECONDITION,
+                () -> addLearner(again, "http://127.0.0.1:3"));
+    }
+}

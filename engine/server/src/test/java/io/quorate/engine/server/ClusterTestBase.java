@@ -1,0 +1,260 @@
+package io.quorate.engine.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.proto.ClusterGrpc;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.Member;
+import io.quorate.api.proto.MemberAddRequest;
+import io.quorate.api.proto.MemberListRequest;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.config.ServerConfig.Addresses;
+import io.quorate.engine.server.config.ServerConfig.Bootstrap;
+import io.quorate.engine.server.config.ServerConfig.Cluster;
+import io.quorate.engine.server.config.ServerConfig.Limits;
+import io.quorate.engine.server.config.ServerConfig.Raft;
+import io.quorate.engine.server.config.ServerConfig.Storage;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+
+/** Whole members in this process that find each other over real sockets: what their tests share. */
+@Timeout(180)
+public abstract class ClusterTestBase {
+    private static final Raft FAST_RAFT =
+            new Raft(10_000, 5_000, Duration.ofMillis(50), Duration.ofSeconds(1), true, true);
+
+    static final String LEARNER_NOT_READY =
+            "etcdserver: can only promote a learner member which is in sync with leader";
+
+    /** What a change is refused with that was done before. */
+    private static final Set<String> ALREADY_APPLIED =
+            Set.of(
+                    "etcdserver: Peer URLs already exists",
+                    "etcdserver: can only promote a learner member",
+                    "etcdserver: member not found",
+                    "etcdserver: user name already exists",
+                    // Nobody may enable auth once it is enabled.
+                    "etcdserver: user name is empty");
+
+    @TempDir public Path directory;
+
+    public final Map<String, MemberUrl> peers = new TreeMap<>(); // by name, with those yet to start
+    public String transport = Cluster.DEFAULT_TRANSPORT;
+    public final List<AutoCloseable> resources =
+            new ArrayList<>(); // closed after the test, newest first
+
+    @AfterEach
+    void closeAll() throws Exception {
+        for (AutoCloseable closeable : resources.reversed()) closeable.close();
+    }
+
+    /**
+     * Makes a change, again as long as the cluster is not ready for it or gives no answer. What got
+     * no answer may have been done, and then the next attempt is refused.
+     */
+    public static void retryChange(Action change) {
+        boolean maybeApplied = false;
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+        while (true) {
+            try {
+                change.run();
+                return;
+            } catch (StatusRuntimeException e) {
+                String text = e.getStatus().getDescription();
+                if (maybeApplied && ALREADY_APPLIED.contains(text)) return;
+                boolean unavailable = e.getStatus().getCode() == Status.Code.UNAVAILABLE;
+                boolean retryable = unavailable || LEARNER_NOT_READY.equals(text);
+                if (!retryable || System.nanoTime() - deadline > 0) throw e;
+                maybeApplied |= unavailable;
+            }
+        }
+    }
+
+    /** Waits until all know a leader. */
+    static EtcdServer leaderOf(List<EtcdServer> servers) throws Exception {
+        await(() -> servers.stream().allMatch(server -> server.node().leader() != 0));
+        long leader = servers.getFirst().node().leader();
+        return servers.stream()
+                .filter(s -> s.node().memberId() == leader)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    void addLearner(EtcdServer server, String url) {
+        cluster(server)
+                .memberAdd(
+                        MemberAddRequest.newBuilder().addPeerURLs(url).setIsLearner(true).build());
+    }
+
+    public static void await(Callable<Boolean> condition) throws Exception {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+        while (!condition.call()) {
+            assertTrue(System.nanoTime() - deadline < 0, "it never came to be");
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
+    }
+
+    public interface Action {
+        void run();
+    }
+
+    static void assertRejected(String text, Status.Code code, Action call) {
+        Status status = assertThrows(StatusRuntimeException.class, call::run).getStatus();
+        assertEquals(text, status.getDescription());
+        assertEquals(code, status.getCode());
+    }
+
+    public void addMember(EtcdServer server, String url) {
+        cluster(server).memberAdd(MemberAddRequest.newBuilder().addPeerURLs(url).build());
+    }
+
+    public List<EtcdServer> bootstrap(String... names) throws Exception {
+        for (String name : names) if (!peers.containsKey(name)) reserve(name);
+        List<EtcdServer> servers = new ArrayList<>();
+        for (String name : names) servers.add(start(config(name, name, false, Cluster.DEFAULT)));
+        for (EtcdServer server : servers) server.ready().get(60, TimeUnit.SECONDS);
+        // A member that is ready has told its name, which the others may not have applied yet.
+        await(() ->
+                servers.stream()
+                        .flatMap(server -> server.node().state().members().stream())
+                        .noneMatch(member -> member.name().isEmpty()));
+        return servers;
+    }
+
+    public EtcdServer start(ServerConfig config) {
+        EtcdServer server = EtcdServer.start(config);
+        resources.add(server);
+        return server;
+    }
+
+    public MemberUrl reserve(String name) throws IOException {
+        MemberUrl url = MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
+        peers.put(name, url);
+        return url;
+    }
+
+    public ServerConfig config(String name, String dataDirName, boolean existing, Cluster cluster) {
+        List<String> pairs = new ArrayList<>();
+        peers.forEach((member, url) -> pairs.add(member + "=" + url));
+        List<MemberUrl> peerUrls = List.of(peers.get(name));
+        List<MemberUrl> clients = MemberUrl.parseList("http://127.0.0.1:0");
+        return new ServerConfig(
+                name,
+                directory.resolve(dataDirName),
+                Optional.empty(),
+                new Addresses(peerUrls, clients, List.of(), peerUrls, clients),
+                new Bootstrap(String.join(",", pairs), existing, "t"),
+                FAST_RAFT,
+                Limits.DEFAULT,
+                MaintenanceConfig.DEFAULT,
+                Storage.of("file"),
+                withTransport(transport, cluster));
+    }
+
+    private static Cluster withTransport(String transport, Cluster cluster) {
+        return new Cluster(
+                transport,
+                cluster.settings(),
+                cluster.strictReconfigCheck(),
+                cluster.maxLearners(),
+                cluster.forceNewCluster(),
+                cluster.electionTickAdvance());
+    }
+
+    public ManagedChannel channel(EtcdServer server) {
+        MemberUrl url = server.clientUrls().getFirst();
+        ManagedChannel channel =
+                NettyChannelBuilder.forAddress(url.host(), url.port()).usePlaintext().build();
+        resources.add(channel::shutdownNow);
+        return channel;
+    }
+
+    ClusterGrpc.ClusterBlockingStub cluster(EtcdServer server) {
+        return ClusterGrpc.newBlockingStub(channel(server)).withDeadlineAfter(60, TimeUnit.SECONDS);
+    }
+
+    List<Member> members(EtcdServer server) {
+        MemberListRequest list = MemberListRequest.newBuilder().setLinearizable(true).build();
+        return retryUnavailable(() -> cluster(server).memberList(list)).getMembersList();
+    }
+
+    Member memberAt(String url, EtcdServer server) {
+        return members(server).stream()
+                .filter(member -> member.getPeerURLsList().contains(url))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    public void put(EtcdServer server, String key, String value) {
+        put(
+                server,
+                PutRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8(key))
+                        .setValue(ByteString.copyFromUtf8(value))
+                        .build());
+    }
+
+    void put(EtcdServer server, PutRequest put) {
+        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel(server));
+        retryUnavailable(() -> kv.withDeadlineAfter(60, TimeUnit.SECONDS).put(put));
+    }
+
+    public String get(EtcdServer server, String key) {
+        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel(server));
+        RangeRequest get = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+        return retryUnavailable(() -> kv.withDeadlineAfter(60, TimeUnit.SECONDS).range(get))
+                .getKvs(0)
+                .getValue()
+                .toStringUtf8();
+    }
+
+    /** Asks again what met an election, as any call may on a machine short of processors. */
+    public static <T> T retryUnavailable(Supplier<T> call) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+        while (true) {
+            try {
+                return call.get();
+            } catch (StatusRuntimeException e) {
+                boolean retryable = e.getStatus().getCode() == Status.Code.UNAVAILABLE;
+                if (!retryable || System.nanoTime() - deadline > 0) throw e;
+            }
+        }
+    }
+
+    static String httpGet(MemberUrl url, String path) throws IOException {
+        try (InputStream in = URI.create(url.text() + path).toURL().openStream()) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+}

@@ -1,0 +1,246 @@
+package io.quorate.engine.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.stub.StreamObserver;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.client.HttpClient;
+import io.quorate.api.http.client.Request;
+import io.quorate.api.http.client.TlsLayer;
+import io.quorate.api.proto.LeaseGrantRequest;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.LeaseKeepAliveRequest;
+import io.quorate.api.proto.LeaseKeepAliveResponse;
+import io.quorate.api.proto.LeaseTimeToLiveRequest;
+import io.quorate.api.proto.LeaseTimeToLiveResponse;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.StatusRequest;
+import io.quorate.api.proto.StatusResponse;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchGrpc;
+import io.quorate.api.proto.WatchRequest;
+import io.quorate.api.proto.WatchResponse;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** What a client may ask of any member, and of one that knows no leader. */
+final class FollowerServingIT extends ClusterTestBase {
+    /** Only the leader counts the time of leases, and every member answers for it. */
+    @Test
+    @Tag("LE-09")
+    @Tag("LE-11")
+    @Tag("SE-81")
+    @Tag("PE-02")
+    void leaseOperationsWorkOnAnyMember() throws Exception {
+        List<EtcdServer> servers = bootstrap("a", "b", "c");
+        EtcdServer leader = leaderOf(servers);
+        List<EtcdServer> followers = servers.stream().filter(s -> s != leader).toList();
+        EtcdServer follower = followers.getFirst();
+        long id = retryUnavailable(() -> lease(follower).leaseGrant(grant(600))).getID();
+        put(
+                followers.getLast(),
+                PutRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("leased"))
+                        .setLease(id)
+                        .build());
+        for (EtcdServer server : servers) {
+            assertEquals(600, keepAlive(server, id));
+            LeaseTimeToLiveResponse time = timeToLive(server, id);
+            assertEquals(600, time.getGrantedTTL());
+            assertTrue(time.getTTL() > 0 && time.getTTL() <= 600, time.toString());
+            assertEquals("leased", time.getKeys(0).toStringUtf8());
+            assertEquals(0, keepAlive(server, 77));
+            assertEquals(-1, timeToLive(server, 77).getTTL());
+        }
+        // Asked while there is no leader, a member answers when there is one.
+        leader.close();
+        assertEquals(600, keepAlive(follower, id));
+        assertEquals(600, timeToLive(followers.getLast(), id).getGrantedTTL());
+    }
+
+    @Test
+    @Tag("LE-09")
+    void jsonRenewalsThroughAFollowerAllGetResponsesInOrder() throws Exception {
+        List<EtcdServer> servers = bootstrap("a", "b");
+        EtcdServer leader = leaderOf(servers);
+        EtcdServer follower = servers.stream().filter(s -> s != leader).findFirst().orElseThrow();
+        retryUnavailable(() -> lease(follower).leaseGrant(grant(600).toBuilder().setID(7).build()));
+        // More than a stream has in flight; only one of the leases exists.
+        List<Integer> ids = IntStream.rangeClosed(1, 3000).boxed().toList();
+        String body = ids.stream().map(id -> "{\"ID\":" + id + "}").collect(Collectors.joining());
+        Duration timeout = Duration.ofSeconds(60);
+        Request request =
+                Request.of("POST", "/v3/lease/keepalive", timeout)
+                        .withBody("application/json", body.getBytes(StandardCharsets.UTF_8));
+        try (var client = new HttpClient(TlsLayer.DEFAULT, timeout, 1)) {
+            List<String> lines =
+                    client.send(follower.clientUrls().getFirst(), request).text().lines().toList();
+            assertEquals(ids.size(), lines.size());
+            for (int id : ids) {
+                String end = "\"ID\":\"" + id + (id == 7 ? "\",\"TTL\":\"600\"}}" : "\"}}");
+                assertTrue(lines.get(id - 1).endsWith(end), lines.get(id - 1));
+            }
+        }
+    }
+
+    private LeaseGrpc.LeaseBlockingStub lease(EtcdServer server) {
+        return LeaseGrpc.newBlockingStub(channel(server)).withDeadlineAfter(60, TimeUnit.SECONDS);
+    }
+
+    private static LeaseGrantRequest grant(long seconds) {
+        return LeaseGrantRequest.newBuilder().setTTL(seconds).build();
+    }
+
+    private LeaseTimeToLiveResponse timeToLive(EtcdServer server, long id) {
+        return lease(server)
+                .leaseTimeToLive(
+                        LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build());
+    }
+
+    private long keepAlive(EtcdServer server, long id) throws Exception {
+        CompletableFuture<Long> ttl = new CompletableFuture<>();
+        var requests =
+                LeaseGrpc.newStub(channel(server))
+                        .leaseKeepAlive(
+                                new StreamObserver<>() {
+                                    @Override
+                                    public void onNext(LeaseKeepAliveResponse response) {
+                                        ttl.complete(response.getTTL());
+                                    }
+
+                                    @Override
+                                    public void onError(Throwable failure) {
+                                        ttl.completeExceptionally(failure);
+                                    }
+
+                                    @Override
+                                    public void onCompleted() {}
+                                });
+        requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
+        long seconds = ttl.get(60, TimeUnit.SECONDS);
+        requests.onCompleted();
+        return seconds;
+    }
+
+    /** A watch needs nobody but the member that is asked, which tells what it has applied. */
+    @Test
+    @Tag("WA-32")
+    void followerServesWatchesLocally() throws Exception {
+        List<EtcdServer> servers = bootstrap("a", "b");
+        EtcdServer leader = leaderOf(servers);
+        EtcdServer follower = servers.stream().filter(s -> s != leader).findFirst().orElseThrow();
+        put(leader, "key", "before");
+        get(follower, "key");
+        BlockingQueue<WatchResponse> received = new LinkedBlockingQueue<>();
+        var requests = WatchGrpc.newStub(channel(follower)).watch(observerFor(received));
+        requests.onNext(watch("key", 1));
+        assertTrue(received.poll(60, TimeUnit.SECONDS).getCreated());
+        assertEquals("before", value(received));
+        put(leader, "key", "live");
+        WatchResponse live = received.poll(60, TimeUnit.SECONDS);
+        assertEquals("live", live.getEvents(0).getKv().getValue().toStringUtf8());
+        assertEquals(follower.node().memberId(), live.getHeader().getMemberId());
+        // Without a leader, and so without agreement, watches of the past are served.
+        leader.close();
+        await(() -> follower.node().leader() == 0);
+        requests.onNext(watch("key", 1));
+        assertTrue(received.poll(60, TimeUnit.SECONDS).getCreated());
+        assertEquals("before", value(received));
+        requests.onCompleted();
+    }
+
+    private static String value(BlockingQueue<WatchResponse> received) throws InterruptedException {
+        return received.poll(60, TimeUnit.SECONDS).getEvents(0).getKv().getValue().toStringUtf8();
+    }
+
+    private static WatchRequest watch(String key, long from) {
+        return WatchRequest.newBuilder()
+                .setCreateRequest(
+                        WatchCreateRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8(key))
+                                .setStartRevision(from))
+                .build();
+    }
+
+    private static StreamObserver<WatchResponse> observerFor(
+            BlockingQueue<WatchResponse> received) {
+        return new StreamObserver<>() {
+            @Override
+            public void onNext(WatchResponse response) {
+                received.add(response);
+            }
+
+            @Override
+            public void onError(Throwable failure) {}
+
+            @Override
+            public void onCompleted() {}
+        };
+    }
+
+    /** What needs no agreement goes on: probes of local reads, and the status. */
+    @Test
+    @Tag("HT-04")
+    @Tag("HT-06")
+    @Tag("MA-09")
+    @Tag("ME-23")
+    @Tag("ME-24")
+    @Tag("ME-25")
+    @Tag("ME-26")
+    @Tag("ME-44")
+    void leaderlessMemberIsUnhealthyButServesLocalReads() throws Exception {
+        List<EtcdServer> servers = bootstrap("a", "b");
+        EtcdServer survivor = servers.get(0);
+        MemberUrl url = survivor.clientUrls().getFirst();
+        assertEquals("{\"health\":\"true\",\"reason\":\"\"}", httpGet(url, "/health"));
+        String peer = Long.toHexString(servers.get(1).node().memberId());
+        String local = Long.toHexString(survivor.node().memberId());
+        String known = "\netcd_network_known_peers{Local=\"%s\",Remote=\"%s\"} 1\n";
+        String metrics = httpGet(url, "/metrics");
+        assertTrue(metrics.contains(known.formatted(local, peer)), metrics);
+        assertTrue(metrics.contains(known.formatted(local, local)), metrics);
+
+        for (String sample :
+                List.of(
+                        "etcd_network_peer_sent_bytes_total{To=\"%2$s\"} ",
+                        "etcd_network_peer_received_bytes_total{From=\"%2$s\"} ",
+                        "etcd_network_peer_round_trip_time_seconds_count{To=\"%2$s\"} ",
+                        "etcd_network_active_peers{Local=\"%1$s\",Remote=\"%2$s\"} 1\n")) {
+            assertTrue(metrics.contains("\n" + sample.formatted(local, peer)), sample + metrics);
+        }
+
+        servers.get(1).close();
+        await(() -> survivor.node().leader() == 0);
+        HttpURLConnection unhealthy =
+                (HttpURLConnection) URI.create(url.text() + "/health").toURL().openConnection();
+        assertEquals(503, unhealthy.getResponseCode());
+        assertEquals(
+                "{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n",
+                new String(unhealthy.getErrorStream().readAllBytes(), StandardCharsets.UTF_8));
+        assertEquals(
+                "{\"health\":\"true\",\"reason\":\"\"}", httpGet(url, "/health?serializable=true"));
+        StatusResponse status =
+                MaintenanceGrpc.newBlockingStub(channel(survivor))
+                        .withDeadlineAfter(60, TimeUnit.SECONDS)
+                        .status(StatusRequest.getDefaultInstance());
+        assertEquals(0, status.getLeader());
+        assertEquals(List.of("etcdserver: no leader"), status.getErrorsList());
+    }
+}

@@ -1,0 +1,203 @@
+package io.quorate.engine.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.client.Client;
+import io.quorate.api.client.Keys;
+import io.quorate.api.client.RetryPolicy;
+import io.quorate.api.client.Watch;
+import io.quorate.api.client.WatchCanceledException;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.config.ServerConfig.Addresses;
+import io.quorate.engine.server.config.ServerConfig.Bootstrap;
+import io.quorate.engine.server.config.ServerConfig.Limits;
+import io.quorate.engine.server.config.ServerConfig.Raft;
+import io.quorate.engine.server.config.ServerConfig.Storage;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+
+/** The project's own client against a whole member, with restarts in between. */
+@Timeout(120)
+final class JavaClientIT {
+    @TempDir Path directory;
+
+    private EtcdServer start(List<MemberUrl> clients) throws Exception {
+        List<MemberUrl> peer = MemberUrl.parseList("http://127.0.0.1:2380");
+        EtcdServer server =
+                EtcdServer.start(
+                        new ServerConfig(
+                                "a",
+                                directory.resolve("data"),
+                                Optional.empty(),
+                                new Addresses(
+                                        MemberUrl.parseList("http://127.0.0.1:0"),
+                                        clients,
+                                        List.of(),
+                                        peer,
+                                        peer),
+                                new Bootstrap("a=http://127.0.0.1:2380", false, "t"),
+                                Raft.DEFAULT,
+                                Limits.DEFAULT,
+                                Storage.of("file")));
+        server.ready().get(60, TimeUnit.SECONDS);
+        return server;
+    }
+
+    private EtcdServer start() throws Exception {
+        return start(MemberUrl.parseList("http://127.0.0.1:" + FreePorts.next()));
+    }
+
+    private static Client client(EtcdServer server) {
+        return Client.connect(
+                ClientConfig.of(server.clientUrls().getFirst().toString())
+                        .withRetries(10_000, Duration.ofMillis(20)));
+    }
+
+    @Test
+    void supportsKeysTransactionsAndRangeStreams() throws Exception {
+        try (EtcdServer server = start();
+                Client client = client(server)) {
+            client.kv().put("a", "1");
+            var swap =
+                    TxnRequest.newBuilder()
+                            .addCompare(
+                                    Compare.newBuilder()
+                                            .setKey(Keys.of("a"))
+                                            .setTarget(Compare.CompareTarget.VALUE)
+                                            .setValue(Keys.of("1")))
+                            .addSuccess(
+                                    RequestOp.newBuilder()
+                                            .setRequestPut(
+                                                    PutRequest.newBuilder()
+                                                            .setKey(Keys.of("a"))
+                                                            .setValue(Keys.of("2"))))
+                            .build();
+            assertTrue(client.kv().txn(swap).getSucceeded());
+            assertFalse(client.kv().txn(swap).getSucceeded());
+            assertEquals("2", client.kv().get("a").orElseThrow().getValue().toStringUtf8());
+            ByteString large = ByteString.copyFromUtf8("x".repeat(100_000));
+            for (int i = 0; i < 50; i++) {
+                var put = PutRequest.newBuilder().setKey(Keys.of("large/" + i)).setValue(large);
+                // So many bytes may meet a disk that stalls for longer than a member waits.
+                client.call(KVGrpc.getPutMethod(), put.build(), RetryPolicy.IDEMPOTENT);
+            }
+            assertEquals(50, client.kv().prefix("large/").size());
+            int streamed = 0;
+            var all =
+                    RangeRequest.newBuilder()
+                            .setKey(Keys.of("large/"))
+                            .setRangeEnd(Keys.prefixEnd(Keys.of("large/")))
+                            .build();
+            try (var chunks = client.kv().rangeStream(all, Duration.ZERO)) {
+                for (var chunk = chunks.next(); chunk.isPresent(); chunk = chunks.next()) {
+                    streamed += chunk.get().getRangeResponse().getKvsCount();
+                }
+            }
+            assertEquals(50, streamed);
+            assertTrue(client.kv().delete("a"));
+            assertFalse(client.kv().delete("a"));
+        }
+    }
+
+    @Test
+    @Tag("WA-19")
+    void watchResumesAcrossRestarts() throws Exception {
+        EtcdServer server = start();
+        List<MemberUrl> sameAddress = server.clientUrls();
+        try (Client client = client(server);
+                Watch watch = client.watch("k")) {
+            CompletableFuture<List<Long>> seen =
+                    CompletableFuture.supplyAsync(() -> {
+                        var revisions = new java.util.ArrayList<Long>();
+                        while (revisions.size() < 60) {
+                            for (var event : watch.next().orElseThrow().getEventsList()) {
+                                revisions.add(event.getKv().getModRevision());
+                            }
+                        }
+                        return revisions;
+                    });
+            for (int restart = 0; restart < 3; restart++) {
+                for (int i = 0; i < 20; i++) {
+                    client.kv().put("k", "v" + i);
+                }
+                server.close();
+                server = start(sameAddress);
+            }
+            List<Long> revisions = seen.get(60, TimeUnit.SECONDS);
+            for (int i = 0; i < revisions.size(); i++) {
+                assertEquals(i + 2L, revisions.get(i));
+            }
+        } finally {
+            server.close();
+        }
+    }
+
+    @Test
+    void compactedWatchReportsCompactRevision() throws Exception {
+        try (EtcdServer server = start();
+                Client client = client(server)) {
+            for (int i = 0; i < 9; i++) {
+                client.kv().put("k", "v" + i);
+            }
+            client.kv().compact(6, true);
+            var request = WatchCreateRequest.newBuilder().setKey(Keys.of("k")).setStartRevision(2);
+            long start;
+            try (Watch watch = client.watch(request.build())) {
+                start = assertThrows(WatchCanceledException.class, watch::next).compactRevision();
+            }
+            assertEquals(6, start);
+            try (Watch watch = client.watch(request.setStartRevision(start).build())) {
+                assertEquals(6, watch.next().orElseThrow().getEvents(0).getKv().getModRevision());
+            }
+        }
+    }
+
+    @Test
+    @Tag("LE-07")
+    void leaseKeepAliveSurvivesRestart() throws Exception {
+        EtcdServer server = start();
+        List<MemberUrl> sameAddress = server.clientUrls();
+        try (Client client = client(server)) {
+            long lease = client.leases().grant(60).getID();
+            var renewed = new LinkedBlockingQueue<Long>();
+            try (var keepAlive =
+                    client.leases().keepAlive(lease, response -> renewed.add(response.getTTL()))) {
+                assertEquals(60, renewed.take());
+                server.close();
+                renewed.clear();
+                server = start(sameAddress);
+                assertEquals(60, renewed.take());
+                assertFalse(keepAlive.completion().isDone());
+            }
+            client.leases().revoke(lease);
+            assertEquals(-1, client.leases().timeToLive(lease, false).getTTL());
+        } finally {
+            server.close();
+        }
+    }
+}

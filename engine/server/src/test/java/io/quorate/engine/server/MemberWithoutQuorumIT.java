@@ -1,0 +1,86 @@
+package io.quorate.engine.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.PutResponse;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.config.ServerConfig.Addresses;
+import io.quorate.engine.server.config.ServerConfig.Cluster;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/** The first of three members waits for another one, and whoever looks at it sees a live member. */
+final class MemberWithoutQuorumIT extends ClusterTestBase {
+    @Test
+    @Tag("HT-22")
+    void metricsAndHealthAreServedWhileRequestsWait() throws Exception {
+        for (String name : List.of("a", "b", "c")) reserve(name);
+        MemberUrl metrics = MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
+        EtcdServer first = start(withMetrics(config("a", "a", false, Cluster.DEFAULT), metrics));
+        Future<PutResponse> put = startPut(first);
+
+        assertTrue(httpGet(metrics, "/metrics").contains("etcd_server_has_leader 0"));
+        assertEquals("ok\n", httpGet(metrics, "/livez"));
+        assertEquals(503, status(metrics, "/health"));
+        assertFalse(put.isDone());
+
+        start(config("b", "b", false, Cluster.DEFAULT));
+        assertEquals(2, put.get(60, TimeUnit.SECONDS).getHeader().getRevision());
+    }
+
+    @Test
+    void waitingRequestsFailWhenMemberStops() throws Exception {
+        for (String name : List.of("a", "b", "c")) reserve(name);
+        EtcdServer first = start(config("a", "a", false, Cluster.DEFAULT));
+        Future<PutResponse> put = startPut(first);
+        first.close();
+        assertThrows(ExecutionException.class, () -> put.get(60, TimeUnit.SECONDS));
+    }
+
+    private Future<PutResponse> startPut(EtcdServer server) {
+        return KVGrpc.newFutureStub(channel(server))
+                .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build());
+    }
+
+    private static int status(MemberUrl url, String path) throws IOException {
+        return ((HttpURLConnection) URI.create(url.text() + path).toURL().openConnection())
+                .getResponseCode();
+    }
+
+    private static ServerConfig withMetrics(ServerConfig config, MemberUrl metrics) {
+        Addresses addresses = config.addresses();
+        return new ServerConfig(
+                config.name(),
+                config.dataDir(),
+                config.walDir(),
+                new Addresses(
+                        addresses.listenPeer(),
+                        addresses.listenClient(),
+                        List.of(metrics),
+                        addresses.advertisePeer(),
+                        addresses.advertiseClient()),
+                config.bootstrap(),
+                config.raft(),
+                config.limits(),
+                config.maintenance(),
+                config.storage(),
+                config.cluster());
+    }
+}

@@ -1,0 +1,181 @@
+package io.quorate.engine.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.jar.JarEntry;
+import java.util.jar.JarOutputStream;
+import java.util.spi.ToolProvider;
+import java.util.stream.Stream;
+
+/**
+ * A plugin as somebody else would ship it: compiled here into a jar, in a folder of its own. Called
+ * {@code acme} and right in everything but what a test changes.
+ */
+public final class TestPluginBuilder {
+    private static final String STORAGE = "io.quorate.spi.storage";
+    private static final String TRANSPORT = "io.quorate.spi.transport";
+    private static final String DISCOVERY = "io.quorate.spi.discovery";
+
+    private final String spi;
+    private final String service;
+    private final Map<String, String> bodies = new LinkedHashMap<>();
+    private boolean provides = true;
+
+    private TestPluginBuilder(String spi, String service) {
+        this.spi = spi;
+        this.service = service;
+        bodies.put("public Provider()", "");
+        bodies.put("public String name()", "return \"acme\";");
+        bodies.put("public String description()", "return \"a test\";");
+        bodies.put("public int spiMajor()", "return SPI_MAJOR;");
+        bodies.put("public int spiMinor()", "return SPI_MINOR;");
+    }
+
+    public static TestPluginBuilder storage() {
+        return new TestPluginBuilder(STORAGE, "StorageProvider")
+                .with(
+                        "public java.util.Set<Part> parts()",
+                        "return java.util.Set.of(Part.values());")
+                .with(
+                        "public Capabilities capabilities()",
+                        "return new Capabilities(1, 1, 1, true, true);")
+                .with("public RaftLog openLog(StorageEnv env)", "throw new AssertionError();")
+                .with("public StateStore openState(StorageEnv env)", "throw new AssertionError();");
+    }
+
+    public static TestPluginBuilder transport() {
+        return new TestPluginBuilder(TRANSPORT, "TransportProvider")
+                .with(
+                        "public Transport open(TransportEnv env, TransportHandler handler)",
+                        "throw new AssertionError();");
+    }
+
+    /** Finds the member that asks, and no other. */
+    public static TestPluginBuilder discovery() {
+        return new TestPluginBuilder(DISCOVERY, "DiscoveryProvider")
+                .with(
+                        "public Founders find(DiscoveryEnv env)",
+                        "return new Founders(new java.util.TreeMap<>(java.util.Map.of(env.name(),"
+                                + " env.peerUrls())), env.token());");
+    }
+
+    /** Prints what it is told. */
+    public static TestPluginBuilder audit() {
+        return new TestPluginBuilder("io.quorate.spi.audit", "AuditProvider")
+                .with(
+                        "public AuditListener open(io.quorate.spi.plugin.Settings settings)",
+                        """
+                        java.nio.file.Path file = java.nio.file.Path.of(settings.text("file", ""));
+                        return new AuditListener() {
+                            public void record(java.util.List<AuditRecord> calls, long leftOut) throws Exception {
+                                for (AuditRecord call : calls) {
+                                    java.nio.file.Files.writeString(file, call.toJson() + "\\n",
+                                        java.nio.file.StandardOpenOption.CREATE, java.nio.file.StandardOpenOption.APPEND);
+                                }
+                            }
+                            public void close() {}
+                        };
+                        """);
+    }
+
+    /** The same with another body for a method, or with one more method. */
+    public TestPluginBuilder with(String method, String body) {
+        bodies.put(method, body);
+        return this;
+    }
+
+    public TestPluginBuilder named(String name) {
+        return with("public String name()", "return \"" + name + "\";");
+    }
+
+    /** Without the line in the descriptor that makes a class a plugin. */
+    public TestPluginBuilder withoutProvides() {
+        provides = false;
+        return this;
+    }
+
+    /** Puts it into a folder of this name, as version 2.5. */
+    public void install(Path plugins, String name) throws IOException {
+        Path build = Files.createTempDirectory("vendor-plugin-");
+        Path module = build.resolve("module-info.java");
+        Path type = build.resolve("Provider.java");
+        Files.writeString(
+                module,
+                "module com.%s { requires %s; %s }"
+                        .formatted(
+                                name,
+                                spi,
+                                provides
+                                        ? "provides %s.%s with com.%s.Provider;"
+                                                .formatted(spi, service, name)
+                                        : ""));
+        Files.writeString(type, source(name));
+        Path classes = build.resolve("classes");
+        compile(classes, module, type);
+        Files.createDirectories(plugins.resolve(name));
+        jar(classes, plugins.resolve(name).resolve(name + ".jar"));
+        delete(build);
+    }
+
+    private String source(String name) {
+        StringBuilder source = new StringBuilder("package com.").append(name).append(";\n");
+        source.append("import ").append(spi).append(".*;\n");
+        source.append("public final class Provider implements ").append(service).append(" {\n");
+        bodies.forEach(
+                (method, body) -> source.append(method).append(" { ").append(body).append(" }\n"));
+        return source.append("}\n").toString();
+    }
+
+    private static void compile(Path classes, Path... sources) {
+        List<String> arguments =
+                Stream.concat(
+                                Stream.of(
+                                        "-p",
+                                        System.getProperty("jdk.module.path"),
+                                        "--module-version",
+                                        "2.5",
+                                        "-d",
+                                        classes.toString()),
+                                Stream.of(sources).map(Path::toString))
+                        .toList();
+        int result =
+                ToolProvider.findFirst("javac")
+                        .orElseThrow()
+                        .run(System.out, System.err, arguments.toArray(String[]::new));
+        assertEquals(0, result);
+    }
+
+    /** A module as a jar, be it one or a folder of classes now. */
+    public static void copy(Path module, Path jar) throws IOException {
+        if (Files.isDirectory(module)) {
+            jar(module, jar);
+        } else {
+            Files.copy(module, jar);
+        }
+    }
+
+    private static void jar(Path classes, Path jar) throws IOException {
+        try (OutputStream out = Files.newOutputStream(jar);
+                JarOutputStream entries = new JarOutputStream(out);
+                Stream<Path> files = Files.walk(classes)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                entries.putNextEntry(new JarEntry(classes.relativize(file).toString()));
+                Files.copy(file, entries);
+            }
+        }
+    }
+
+    private static void delete(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) Files.delete(file);
+        }
+    }
+}

@@ -1,0 +1,121 @@
+package io.quorate.engine.server.bootstrap;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.spi.discovery.InitialCluster;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+
+class InitialMembershipTest {
+    @Test
+    @Tag("FL-33")
+    void memberMayHaveSeveralUrls() {
+        InitialMembership cluster =
+                parse("b", "b=http://10.0.0.2:1,a=http://10.0.0.1:2,a=http://10.0.0.1:1");
+        assertEquals(
+                Map.of(
+                        "a", List.of("http://10.0.0.1:1", "http://10.0.0.1:2"),
+                        "b", List.of("http://10.0.0.2:1")),
+                cluster.urls());
+        cluster.validate(MemberUrl.parseList("http://10.0.0.2:1"));
+    }
+
+    @ParameterizedTest
+    @Tag("EX-04")
+    @Tag("EX-05")
+    @Tag("EX-09")
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "a=http://127.0.0.1:1 | b | http://127.0.0.1:1 | couldn't find local name \"b\" in"
+                        + " the initial cluster configuration",
+                "a=http://127.0.0.1:1 | a | http://localhost:2 | --initial-cluster has"
+                        + " a=http://127.0.0.1:1 but missing from"
+                        + " --initial-advertise-peer-urls=http://localhost:2 (resolved urls:"
+                        + " \"http://localhost:2\" != \"http://127.0.0.1:1\")",
+                "a=http://127.0.0.1:1 | a | http://127.0.0.1:1,http://127.0.0.1:2 |"
+                        + " --initial-advertise-peer-urls has http://127.0.0.1:2 but missing from"
+                        + " --initial-cluster=a=http://127.0.0.1:1",
+                "a=http://127.0.0.1:1,b=http://127.0.0.1:1 | a | http://127.0.0.1:1 | initial"
+                        + " cluster a=http://127.0.0.1:1,b=http://127.0.0.1:1 has duplicate url",
+            })
+    @Tag("SD-06")
+    void mismatchedClusterIsRejectedWithEtcdMessage(
+            String cluster, String name, String advertised, String message) {
+        InitialMembership parsed = parse(name, cluster);
+        List<MemberUrl> urls = MemberUrl.parseList(advertised);
+        assertEquals(
+                message,
+                assertThrows(ConfigException.class, () -> parsed.validate(urls)).getMessage());
+    }
+
+    /** Names and addresses of one host are the same URL. */
+    @Test
+    @Tag("CS-04")
+    @Tag("SD-21")
+    void hostNamesAreComparedByResolvedAddress() throws Exception {
+        InetAddress self = InetAddress.getLocalHost();
+        assumeFalse(self.getHostName().equals("localhost"), "this host has no name of its own");
+        String address = InetAddress.getByName(self.getHostName()).getHostAddress();
+        String byAddress = "http://" + MemberUrl.hostPort(address, 2380);
+        String byName = "http://" + self.getHostName() + ":2380";
+        parse("a", "a=" + byAddress).validate(MemberUrl.parseList(byName));
+        assertTrue(InitialMembership.isSameUrlSet(List.of(byName), List.of(byAddress)));
+        assertFalse(
+                InitialMembership.isSameUrlSet(
+                        List.of(byName), List.of(byAddress.replace("2380", "2381"))));
+    }
+
+    @Test
+    @Tag("CS-04")
+    void unresolvedNameIsRetriedForThirtySeconds() {
+        AtomicLong now = new AtomicLong();
+        List<Long> lookupSeconds = new ArrayList<>();
+        RetryingResolver resolver =
+                new RetryingResolver(
+                        name -> {
+                            lookupSeconds.add(now.get() / 1_000_000_000);
+                            if (name.equals("late") && lookupSeconds.size() == 4) return "10.0.0.1";
+                            throw new UnknownHostException(name);
+                        },
+                        now::get,
+                        now::addAndGet);
+        assertEquals("10.0.0.1", resolver.address("late"));
+        assertEquals(List.of(0L, 1L, 2L, 3L), lookupSeconds);
+        lookupSeconds.clear();
+        assertEquals("never", resolver.address("never"));
+        assertEquals(31, lookupSeconds.size());
+    }
+
+    @Test
+    void invalidUrlErrorNamesTheMember() {
+        String message =
+                assertThrows(ConfigException.class, () -> parse("a", "a=zzz")).getMessage();
+        assertTrue(
+                message.startsWith(
+                        "error setting up initial cluster: URL scheme must be http, https, unix, or"
+                                + " unixs: zzz"),
+                message);
+        assertTrue(message.contains("member \"a\""), message);
+    }
+
+    private static InitialMembership parse(String name, String text) {
+        return InitialMembership.of(InitialCluster.parse(text, "t"), name);
+    }
+}

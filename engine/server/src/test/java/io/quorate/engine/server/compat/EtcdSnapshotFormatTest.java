@@ -1,0 +1,164 @@
+package io.quorate.engine.server.compat;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.raft.protocol.ConfState;
+import io.quorate.engine.raft.protocol.Snapshot;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.compat.CompatibilityMode;
+import io.quorate.engine.state.compat.EtcdApplySettings;
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.v2store.V2Command;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.tck.TestStorageEnv;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.ServiceLoader;
+
+/** What travels in which half of a snapshot. MixedLifeTest exchanges them with a real etcd. */
+final class EtcdSnapshotFormatTest {
+    private static final long LEARNER = -2;
+    private static final ConfState RAFT =
+            new ConfState(List.of(1L), List.of(LEARNER), List.of(), List.of(), false);
+
+    @TempDir Path directory;
+    private StateMachine sender;
+    private StateMachine receiver;
+    private EtcdSnapshotFormat format;
+
+    @BeforeEach
+    void fillSender() {
+        format = new EtcdSnapshotFormat(directory.resolve("incoming.db"));
+        sender = emptyState();
+        receiver = emptyState();
+        receiver.setCompatibilityMode(Optional.of(new EtcdApplySettings(2, 1)));
+        for (long id : new long[] {1, LEARNER, 3}) add(id);
+        apply(new Command.MemberRemove(3));
+        apply(new Command.MemberAttributes(1, "one", List.of("http://c")));
+        apply(new Command.LeaseGrant(7, 60));
+        apply(new Command.Put(new byte[] {1}, new byte[] {2}, 7, false, false, false));
+        apply(
+                new Command.V2Write(
+                        new V2Command.Create(
+                                "/1/d/_k",
+                                "old key",
+                                false,
+                                false,
+                                1_900_000_000_000_000_001L,
+                                0)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3.5.0,true", "3.6.0,false", "3.7.0,false"})
+    void v2KeysAreInJsonUpToEtcd35(String version, boolean inJson) throws IOException {
+        apply(new Command.ClusterVersion(version));
+
+        send(sender.applied().index(), RAFT, json());
+
+        assertEquals(inJson, new String(json(), StandardCharsets.UTF_8).contains("old key"));
+        assertEquals(sender.v2Store().hash(), receiver.v2Store().hash());
+        assertEquals(sender.hashKv(0), receiver.hashKv(0));
+        assertEquals(sender.leases(), receiver.leases());
+        assertEquals(sender.members(), receiver.members());
+        assertEquals(Optional.of(version), receiver.clusterVersion());
+        assertTrue(receiver.isRemovedMember(3));
+        try (ReadView stored = receiver.view()) {
+            assertNotNull(
+                    stored.get(
+                            Keyspaces.META,
+                            CompatibilityMode.META_KEY.getBytes(StandardCharsets.UTF_8)));
+        }
+        assertFalse(Files.exists(directory.resolve("incoming.db")));
+    }
+
+    @Test
+    void membersAreReadFromJsonUpToEtcd35() throws IOException {
+        apply(new Command.ClusterVersion("3.5.0"));
+        List<Member> members = sender.members();
+        byte[] json = json();
+        add(4);
+
+        send(sender.applied().index(), RAFT, json);
+
+        assertEquals(members, receiver.members());
+    }
+
+    @Test
+    void inconsistentSnapshotIsRejected() {
+        apply(new Command.ClusterVersion("3.7.0"));
+        assertRejected("came with a file of index", sender.applied().index() - 1);
+        add(4);
+        assertRejected("its sender's Raft has", sender.applied().index());
+        apply(new Command.ClusterVersion("3.8.0"));
+        assertRejected("upgrade this member", sender.applied().index());
+    }
+
+    private void assertRejected(String reason, long index) {
+        IOException rejection = assertThrows(IOException.class, () -> send(index, RAFT, json()));
+        assertTrue(rejection.getMessage().contains(reason), rejection.getMessage());
+        assertEquals(0, receiver.applied().index());
+    }
+
+    private StateMachine emptyState() {
+        StorageProvider memory =
+                ServiceLoader.load(StorageProvider.class).stream()
+                        .map(ServiceLoader.Provider::get)
+                        .filter(plugin -> plugin.name().equals("memory"))
+                        .findAny()
+                        .orElseThrow();
+        return StateMachine.open(memory.openState(TestStorageEnv.forDirectory(directory)));
+    }
+
+    private byte[] json() {
+        try (ReadView view = sender.view()) {
+            return format.data(view);
+        }
+    }
+
+    private void send(long index, ConfState raft, byte[] json) throws IOException {
+        var body = new ByteArrayOutputStream();
+        try (ReadView view = sender.view();
+                SnapshotInstaller installer = receiver.beginInstall(new LogPosition(index, 1))) {
+            format.write(view, body);
+            format.read(
+                    new Snapshot(index, 1, raft, json),
+                    new ByteArrayInputStream(body.toByteArray()),
+                    installer);
+            receiver.installSnapshot(installer);
+        }
+    }
+
+    private void add(long id) {
+        apply(
+                new Command.MemberAdd(
+                        new Member(id, "", List.of("http://p" + id), List.of(), id == LEARNER)));
+    }
+
+    private void apply(Command command) {
+        sender.apply(command, new LogPosition(sender.applied().index() + 1, 1));
+        sender.commit(StateStore.Durability.SYNC).join();
+    }
+}

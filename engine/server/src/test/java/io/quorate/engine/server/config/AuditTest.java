@@ -1,0 +1,136 @@
+package io.quorate.engine.server.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.RotatingFile;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.TestPluginBuilder;
+import io.quorate.engine.server.config.ServerConfig.Addresses;
+import io.quorate.engine.server.config.ServerConfig.Audit;
+import io.quorate.engine.server.config.ServerConfig.Auth;
+import io.quorate.engine.server.config.ServerConfig.Bootstrap;
+import io.quorate.engine.server.config.ServerConfig.Cluster;
+import io.quorate.engine.server.config.ServerConfig.HostOptions;
+import io.quorate.engine.server.config.ServerConfig.Http;
+import io.quorate.engine.server.config.ServerConfig.Limits;
+import io.quorate.engine.server.config.ServerConfig.Policies;
+import io.quorate.engine.server.config.ServerConfig.Raft;
+import io.quorate.engine.server.config.ServerConfig.Security;
+import io.quorate.engine.server.config.ServerConfig.Storage;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/** The audit log of a member, in a file and with a vendor's plugin. */
+@Timeout(120)
+class AuditTest {
+    @TempDir Path directory;
+
+    private ServerConfig config(Path file, Map<String, String> settings) {
+        List<MemberUrl> anyPort = MemberUrl.parseList("http://127.0.0.1:0");
+        List<MemberUrl> advertised = MemberUrl.parseList("http://127.0.0.1:2380");
+        return new ServerConfig(
+                "a",
+                directory.resolve("data"),
+                Optional.empty(),
+                new Addresses(anyPort, anyPort, List.of(), advertised, advertised),
+                new Bootstrap("a=http://127.0.0.1:2380", false, "t"),
+                Raft.DEFAULT,
+                Limits.DEFAULT,
+                MaintenanceConfig.DEFAULT,
+                new Storage("file", "file", Map.of(), Optional.of(directory.resolve("plugins"))),
+                Cluster.DEFAULT,
+                Http.DEFAULT,
+                Security.NONE,
+                Auth.DEFAULT,
+                HostOptions.DEFAULT,
+                new Policies(
+                        new Audit(
+                                false,
+                                Optional.of(file),
+                                RotatingFile.RotationConfig.parse("{}"),
+                                Optional.of("acme"),
+                                settings),
+                        List.of()),
+                List.of());
+    }
+
+    @Test
+    void fileAndPluginReceiveGatewayAndV2Requests() throws Exception {
+        TestPluginBuilder.audit().install(directory.resolve("plugins"), "acme");
+        Path file = directory.resolve("audit.log");
+        Path copy = directory.resolve("copy");
+        try (EtcdServer server = EtcdServer.start(config(file, Map.of("file", copy.toString())))) {
+            server.ready().get(60, TimeUnit.SECONDS);
+            String url = server.clientUrls().getFirst().text();
+            assertEquals(
+                    200, send("POST", url + "/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"YQ==\"}"));
+            assertEquals(201, send("PUT", url + "/v2/keys/a", "value=1"));
+            String learner = "{\"peerURLs\":[\"http://127.0.0.1:1\"],\"isLearner\":true}";
+            assertEquals(200, send("POST", url + "/v3/cluster/member/add", learner));
+        }
+        List<String> lines = Files.readAllLines(file);
+        assertEquals(lines, Files.readAllLines(copy));
+        assertEquals(3, lines.size());
+        assertTrue(lines.get(2).contains("MemberAdd\",\"targets\":[{\"member\":"), lines.get(2));
+        assertTrue(
+                lines.get(0)
+                        .matches(
+                                ".*\"remote\":\"127.0.0.1:\\d+\",\"method\":\"/etcdserverpb.KV/Put\",\"targets\":\\[\\{\"key\":\"a\"}],\"revision\":2,\"code\":\"OK\"}"),
+                lines.get(0));
+        assertTrue(
+                lines.get(1)
+                        .matches(
+                                ".*\"remote\":\"127.0.0.1:\\d+\",\"method\":\"PUT"
+                                        + " /v2/keys\",\"targets\":\\[\\{\"key\":\"/a\"}],\"revision\":\\d+,\"code\":\"201\"}"),
+                lines.get(1));
+    }
+
+    private static int send(String method, String url, String body) throws IOException {
+        var connection = (HttpURLConnection) URI.create(url).toURL().openConnection();
+        connection.setRequestMethod(method);
+        connection.setDoOutput(true);
+        try (OutputStream out = connection.getOutputStream()) {
+            out.write(body.getBytes(StandardCharsets.UTF_8));
+        }
+        return connection.getResponseCode();
+    }
+
+    @Test
+    void invalidAuditConfigFailsStartBeforeAnyWrite() throws Exception {
+        Path file = directory.resolve("audit.log");
+        assertTrue(startError(config(file, Map.of())).startsWith("no audit \"acme\""));
+        TestPluginBuilder.audit().install(directory.resolve("plugins"), "acme");
+        assertTrue(
+                startError(config(file, Map.of("topic", "a")))
+                        .contains("audit acme has no setting \"topic\""));
+        assertFalse(Files.exists(file));
+        String message = startError(config(directory, Map.of()));
+        assertTrue(message.startsWith("cannot write the audit log " + directory), message);
+        assertFalse(Files.exists(directory.resolve("data/member")));
+    }
+
+    private static String startError(ServerConfig config) {
+        return assertThrows(ConfigException.class, () -> EtcdServer.start(config).close())
+                .getMessage();
+    }
+}

@@ -1,0 +1,512 @@
+package io.quorate.engine.server.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.RetryPolicy;
+import io.quorate.api.client.Watch;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.proto.AuthDisableRequest;
+import io.quorate.api.proto.AuthEnableRequest;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthRoleAddRequest;
+import io.quorate.api.proto.AuthRoleDeleteRequest;
+import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
+import io.quorate.api.proto.AuthRoleRevokePermissionRequest;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.AuthUserChangePasswordRequest;
+import io.quorate.api.proto.AuthUserDeleteRequest;
+import io.quorate.api.proto.AuthUserGrantRoleRequest;
+import io.quorate.api.proto.AuthUserRevokeRoleRequest;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.auth.Permission;
+import io.quorate.api.proto.mvcc.Event;
+import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.engine.auth.TokenConfig;
+import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.FreePorts;
+import io.quorate.engine.server.config.ServerConfig.Addresses;
+import io.quorate.engine.server.config.ServerConfig.Auth;
+import io.quorate.engine.server.config.ServerConfig.Bootstrap;
+import io.quorate.engine.server.config.ServerConfig.Cluster;
+import io.quorate.engine.server.config.ServerConfig.Http;
+import io.quorate.engine.server.config.ServerConfig.Limits;
+import io.quorate.engine.server.config.ServerConfig.Raft;
+import io.quorate.engine.server.config.ServerConfig.Storage;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.ReadView;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Auth goes on and off, users and roles change, and members restart, all while clients write
+ * thousands of times a second. A member that decides otherwise than the others about one write
+ * would never have their hash again.
+ *
+ * <p>Changes and restarts are paced by writes and not by time, so that there are as many writes
+ * around each on a slow machine. A change ends all tokens; clients that were given no time to use a
+ * new one would do nothing but log in.
+ *
+ * <p>{@code -Dquorate.auth.seconds} makes it longer; {@code -Dquorate.auth.seed} replays the order
+ * of changes, if not their moments.
+ */
+@Timeout(3600)
+class AuthUnderLoadIT {
+    private static final int SECONDS = Integer.getInteger("quorate.auth.seconds", 6);
+    private static final int CLIENTS = 8;
+    private static final int WRITERS = 128;
+    private static final int RESPONSES_BETWEEN_CHANGES = 400;
+    private static final int WRITES_BETWEEN_RESTARTS = 2000;
+
+    /** Checkpoints so often that a member that was away gets the state of another. */
+    private static final Raft FREQUENT_CHECKPOINTS =
+            new Raft(300, 50, Duration.ofMillis(100), Duration.ofSeconds(1), true, true);
+
+    private static final Map<String, String> STORAGES =
+            new TreeMap<>(Map.of("a", "file", "b", "xodus", "c", "file"));
+
+    @TempDir Path directory;
+
+    private final long seed = Long.getLong("quorate.auth.seed", new Random().nextLong());
+    private final Random random = new Random(seed);
+    private final Map<String, MemberUrl> peers = new TreeMap<>();
+    private final Map<String, MemberUrl> clients = new TreeMap<>();
+    private final Map<String, EtcdServer> servers = new ConcurrentHashMap<>();
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+    private final AtomicInteger changes = new AtomicInteger();
+    private final AtomicInteger restarts = new AtomicInteger();
+    private final AtomicLong writes = new AtomicLong();
+    private final AtomicLong rejections = new AtomicLong();
+    private final List<Client> writerClients = new ArrayList<>();
+    private volatile boolean stopped;
+
+    @AfterEach
+    void closeAll() {
+        stopped = true;
+        executor.close();
+        writerClients.forEach(Client::close);
+        servers.values().forEach(EtcdServer::close);
+    }
+
+    @Test
+    @Tag("T3")
+    void membersNeverDisagreeWhileAuthAndRolesChangeUnderLoad() throws Exception {
+        System.out.println("seed " + seed);
+        for (String name : STORAGES.keySet()) {
+            peers.put(name, reserve());
+            clients.put(name, reserve());
+        }
+        for (String name : STORAGES.keySet()) start(name);
+        for (EtcdServer server : servers.values()) server.ready().get(60, TimeUnit.SECONDS);
+        try (Client root = client("root")) {
+            prepare(root);
+            List<Writer> writers = new ArrayList<>();
+            List<CompletableFuture<Void>> running = new ArrayList<>();
+            for (int i = 0; i < CLIENTS; i++) writerClients.add(client("u" + i % 2));
+            for (int i = 0; i < WRITERS; i++) {
+                Writer writer = new Writer(i, writerClients.get(i % CLIENTS));
+                writers.add(writer);
+                running.add(CompletableFuture.runAsync(writer, executor));
+            }
+            running.add(CompletableFuture.runAsync(() -> changeUsersAndRoles(root), executor));
+            long cpuStart = cpuNanos();
+            long start = System.nanoTime();
+            long end = start + TimeUnit.SECONDS.toNanos(SECONDS);
+            // A slow machine takes as long as it needs to have seen a little of everything.
+            while (System.nanoTime() - end < 0 || !hasEnoughCoverage(writers)) {
+                restart(List.copyOf(STORAGES.keySet()).get(random.nextInt(STORAGES.size())));
+                long target = writes.get() + WRITES_BETWEEN_RESTARTS;
+                awaitCondition(() -> writes.get() >= target);
+            }
+            stopped = true;
+            for (CompletableFuture<Void> task : running) task.get(120, TimeUnit.SECONDS);
+            report(System.nanoTime() - start, cpuNanos() - cpuStart);
+
+            awaitCondition(() -> succeeds(root, AuthGrpc.getAuthDisableMethod(), disable()));
+            awaitCondition(() -> put(root, "w/end", "end").isOk());
+            verifyHistory(root, writers);
+            awaitConvergence();
+        }
+    }
+
+    private boolean hasEnoughCoverage(List<Writer> writers) {
+        return restarts.get() >= 2
+                && changes.get() >= 20
+                && writers.stream().anyMatch(writer -> !writer.acknowledged.isEmpty())
+                && writers.stream().anyMatch(writer -> !writer.rejected.isEmpty());
+    }
+
+    private long responseCount() {
+        return writes.get() + rejections.get();
+    }
+
+    /** A rate says nothing without how much of the processors there was for it. */
+    private void report(long nanos, long cpuNanos) {
+        long total = writes.get();
+        System.out.printf(
+                "%d writes (%d/s), %d refused; %d changes of users and roles; %d restarts;"
+                        + " by %.2f processors%n",
+                total,
+                total * 1_000_000_000L / nanos,
+                rejections.get(),
+                changes.get(),
+                restarts.get(),
+                (double) cpuNanos / nanos);
+    }
+
+    private static long cpuNanos() {
+        return ProcessHandle.current().info().totalCpuDuration().map(Duration::toNanos).orElse(0L);
+    }
+
+    // ---- members
+
+    private static MemberUrl reserve() throws Exception {
+        return MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
+    }
+
+    private void start(String name) {
+        List<String> pairs = new ArrayList<>();
+        peers.forEach((member, url) -> pairs.add(member + "=" + url));
+        List<MemberUrl> peerUrls = List.of(peers.get(name));
+        List<MemberUrl> client = List.of(clients.get(name));
+        servers.put(
+                name,
+                EtcdServer.start(
+                        new ServerConfig(
+                                name,
+                                directory.resolve(name),
+                                Optional.empty(),
+                                new Addresses(peerUrls, client, List.of(), peerUrls, client),
+                                new Bootstrap(String.join(",", pairs), false, "t"),
+                                FREQUENT_CHECKPOINTS,
+                                Limits.DEFAULT,
+                                MaintenanceConfig.DEFAULT,
+                                Storage.of(STORAGES.get(name)),
+                                Cluster.DEFAULT,
+                                Http.DEFAULT,
+                                ServerConfig.Security.NONE,
+                                new Auth(TokenConfig.DEFAULT, 4),
+                                ServerConfig.HostOptions.DEFAULT,
+                                ServerConfig.Policies.DEFAULT,
+                                List.of())));
+    }
+
+    private void restart(String name) throws Exception {
+        servers.get(name).close();
+        start(name);
+        servers.get(name).ready().get(60, TimeUnit.SECONDS);
+        restarts.incrementAndGet();
+    }
+
+    private Client client(String user) {
+        String[] endpoints = clients.values().stream().map(MemberUrl::text).toArray(String[]::new);
+        return Client.connect(ClientConfig.of(endpoints).withCredentials(user, "password"));
+    }
+
+    // ---- users and roles
+
+    private static AuthDisableRequest disable() {
+        return AuthDisableRequest.getDefaultInstance();
+    }
+
+    private static AuthUserAddRequest user(String name) {
+        return AuthUserAddRequest.newBuilder().setName(name).setPassword("password").build();
+    }
+
+    private static AuthUserGrantRoleRequest grant(String user, String role) {
+        return AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build();
+    }
+
+    private static AuthRoleGrantPermissionRequest permission(Permission.Type type, String end) {
+        return AuthRoleGrantPermissionRequest.newBuilder()
+                .setName("r")
+                .setPerm(
+                        Permission.newBuilder()
+                                .setPermType(type)
+                                .setKey(ByteString.copyFromUtf8("w/"))
+                                .setRangeEnd(ByteString.copyFromUtf8(end)))
+                .build();
+    }
+
+    /** An election, or a disk that stalls, may cost any call its answer. */
+    private void prepare(Client root) {
+        awaitCondition(() -> createsOrExists(root, AuthGrpc.getUserAddMethod(), user("root")));
+        awaitCondition(
+                () -> succeeds(root, AuthGrpc.getUserGrantRoleMethod(), grant("root", "root")));
+        for (String name : List.of("u0", "u1")) {
+            awaitCondition(() -> createsOrExists(root, AuthGrpc.getUserAddMethod(), user(name)));
+        }
+        awaitCondition(() -> createsOrExists(root, AuthGrpc.getRoleAddMethod(), role()));
+        awaitCondition(() ->
+                succeeds(
+                        root,
+                        AuthGrpc.getRoleGrantPermissionMethod(),
+                        permission(Permission.Type.READWRITE, "w0")));
+        for (String name : List.of("u0", "u1")) {
+            awaitCondition(
+                    () -> succeeds(root, AuthGrpc.getUserGrantRoleMethod(), grant(name, "r")));
+        }
+    }
+
+    private static AuthRoleAddRequest role() {
+        return AuthRoleAddRequest.newBuilder().setName("r").build();
+    }
+
+    /** Each change may be in vain: an earlier one may have been done though it failed. */
+    private void changeUsersAndRoles(Client root) {
+        while (!stopped) {
+            long target = responseCount() + RESPONSES_BETWEEN_CHANGES;
+            awaitCondition(() -> stopped || responseCount() >= target);
+            int user = random.nextInt(2);
+            boolean changed =
+                    switch (random.nextInt(12)) {
+                        case 0, 1, 2 ->
+                                succeeds(
+                                        root,
+                                        AuthGrpc.getAuthEnableMethod(),
+                                        AuthEnableRequest.getDefaultInstance());
+                        case 3 -> succeeds(root, AuthGrpc.getAuthDisableMethod(), disable());
+                        case 4 ->
+                                succeeds(
+                                        root,
+                                        AuthGrpc.getUserRevokeRoleMethod(),
+                                        AuthUserRevokeRoleRequest.newBuilder()
+                                                .setName("u" + user)
+                                                .setRole("r")
+                                                .build());
+                        case 5, 6 ->
+                                succeeds(
+                                        root,
+                                        AuthGrpc.getUserGrantRoleMethod(),
+                                        grant("u" + user, "r"));
+                        case 7 ->
+                                succeeds(
+                                        root,
+                                        AuthGrpc.getRoleRevokePermissionMethod(),
+                                        AuthRoleRevokePermissionRequest.newBuilder()
+                                                .setRole("r")
+                                                .setKey(ByteString.copyFromUtf8("w/"))
+                                                .setRangeEnd(ByteString.copyFromUtf8("w0"))
+                                                .build());
+                        case 8, 9 ->
+                                succeeds(
+                                        root,
+                                        AuthGrpc.getRoleGrantPermissionMethod(),
+                                        permission(
+                                                Permission.Type.READWRITE,
+                                                random.nextInt(4) == 0 ? "w/2" : "w0"));
+                        case 10 ->
+                                succeeds(
+                                        root,
+                                        AuthGrpc.getUserChangePasswordMethod(),
+                                        AuthUserChangePasswordRequest.newBuilder()
+                                                .setName("u" + user)
+                                                .setPassword("password")
+                                                .build());
+                        default -> recreateUserOrRole(root, "u" + user);
+                    };
+            if (changed) changes.incrementAndGet();
+        }
+    }
+
+    /** A user goes and comes again, or the role does. */
+    private boolean recreateUserOrRole(Client root, String name) {
+        if (random.nextBoolean()) {
+            var delete = AuthUserDeleteRequest.newBuilder().setName(name).build();
+            boolean deleted = succeeds(root, AuthGrpc.getUserDeleteMethod(), delete);
+            awaitCondition(() ->
+                    stopped || createsOrExists(root, AuthGrpc.getUserAddMethod(), user(name)));
+            return deleted & succeeds(root, AuthGrpc.getUserGrantRoleMethod(), grant(name, "r"));
+        }
+        var delete = AuthRoleDeleteRequest.newBuilder().setRole("r").build();
+        boolean deleted = succeeds(root, AuthGrpc.getRoleDeleteMethod(), delete);
+        awaitCondition(() -> stopped || createsOrExists(root, AuthGrpc.getRoleAddMethod(), role()));
+        return deleted
+                & succeeds(
+                        root,
+                        AuthGrpc.getRoleGrantPermissionMethod(),
+                        permission(Permission.Type.READWRITE, "w0"))
+                & succeeds(root, AuthGrpc.getUserGrantRoleMethod(), grant("u0", "r"))
+                & succeeds(root, AuthGrpc.getUserGrantRoleMethod(), grant("u1", "r"));
+    }
+
+    private static <Q, S> boolean succeeds(
+            Client client, MethodDescriptor<Q, S> method, Q request) {
+        return status(() -> client.call(method, request, RetryPolicy.NON_IDEMPOTENT)).isOk();
+    }
+
+    private static <Q, S> boolean createsOrExists(
+            Client client, MethodDescriptor<Q, S> method, Q request) {
+        Status status = status(() -> client.call(method, request, RetryPolicy.NON_IDEMPOTENT));
+        return status.isOk() || String.valueOf(status.getDescription()).endsWith("already exists");
+    }
+
+    private static Status put(Client client, String key, String value) {
+        return status(() -> client.kv().put(key, value));
+    }
+
+    private static Status status(Runnable call) {
+        try {
+            call.run();
+            return Status.OK;
+        } catch (StatusRuntimeException rejection) {
+            return rejection.getStatus();
+        }
+    }
+
+    private static void awaitCondition(BooleanSupplier condition) {
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
+        while (!condition.getAsBoolean()) {
+            assertTrue(System.nanoTime() - end < 0, "it never came to be");
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
+    }
+
+    // ---- writers
+
+    /** Writes ever greater numbers to a key of its own, through a client that it shares. */
+    private final class Writer implements Runnable {
+        final String key;
+        final Set<Long> acknowledged = ConcurrentHashMap.newKeySet();
+        final Set<Long> rejected = ConcurrentHashMap.newKeySet();
+        private final Client client;
+
+        Writer(int number, Client client) {
+            this.key = "w/" + number;
+            this.client = client;
+        }
+
+        @Override
+        public void run() {
+            for (long number = 0; !stopped; number++) {
+                Status status = put(client, key, String.valueOf(number));
+                switch (status.getCode()) {
+                    case OK -> {
+                        acknowledged.add(number);
+                        writes.incrementAndGet();
+                    }
+                    case PERMISSION_DENIED,
+                            UNAUTHENTICATED,
+                            INVALID_ARGUMENT,
+                            FAILED_PRECONDITION -> {
+                        rejected.add(number);
+                        rejections.incrementAndGet();
+                    }
+                    // Nobody knows.
+                    default -> {}
+                }
+            }
+        }
+    }
+
+    // ---- the judge
+
+    /** What was answered is what has happened, no more and no less. */
+    private void verifyHistory(Client root, List<Writer> writers) {
+        Map<String, List<Long>> history = new TreeMap<>();
+        var watchRequest =
+                WatchCreateRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("w/"))
+                        .setRangeEnd(ByteString.copyFromUtf8("w0"))
+                        .setStartRevision(1);
+        try (Watch watch = root.watch(watchRequest.build())) {
+            for (boolean ended = false; !ended; ) {
+                for (Event event : watch.next().orElseThrow().getEventsList()) {
+                    KeyValue kv = event.getKv();
+                    String key = kv.getKey().toStringUtf8();
+                    ended |= key.equals("w/end");
+                    if (key.equals("w/end")) continue;
+                    history.computeIfAbsent(key, first -> new ArrayList<>())
+                            .add(Long.parseLong(kv.getValue().toStringUtf8()));
+                }
+            }
+        }
+        for (Writer writer : writers) {
+            List<Long> values = history.getOrDefault(writer.key, List.of());
+            assertEquals(
+                    values.stream().sorted().distinct().toList(),
+                    values,
+                    "in order, and each once");
+            assertTrue(Set.copyOf(values).containsAll(writer.acknowledged), "a write is lost");
+            for (long value : values) {
+                assertFalse(writer.rejected.contains(value), "a refused write was done: " + value);
+            }
+        }
+    }
+
+    /** Keys, users, roles and all else: the same on every member. */
+    private void awaitConvergence() {
+        awaitCondition(() -> {
+            Set<String> states = ConcurrentHashMap.newKeySet();
+            for (EtcdServer server : servers.values()) {
+                StateMachine state = server.node().state();
+                states.add(
+                        "applied %d, revision %d, hash %08x, keys %08x, auth %b %d %s"
+                                .formatted(
+                                        state.applied().index(),
+                                        state.revision(),
+                                        state.hash().hash(),
+                                        state.hashKv(0).hash(),
+                                        state.auth().enabled(),
+                                        state.auth().revision(),
+                                        authRecords(state)));
+            }
+            return states.size() == 1;
+        });
+    }
+
+    private static String authRecords(StateMachine state) {
+        StringBuilder records = new StringBuilder();
+        HexFormat hex = HexFormat.of();
+        try (ReadView view = state.view()) {
+            for (Keyspace keyspace :
+                    List.of(Keyspaces.AUTH, Keyspaces.AUTH_USERS, Keyspaces.AUTH_ROLES)) {
+                try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
+                    while (cursor.next()) {
+                        records.append(hex.formatHex(cursor.key()))
+                                .append('=')
+                                .append(hex.formatHex(cursor.value()))
+                                .append(' ');
+                    }
+                }
+            }
+        }
+        return records.toString();
+    }
+}

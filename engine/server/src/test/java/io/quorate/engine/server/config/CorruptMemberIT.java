@@ -1,0 +1,125 @@
+package io.quorate.engine.server.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
+import io.quorate.engine.server.ClusterTestBase;
+import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.config.ServerConfig.Cluster;
+import io.quorate.engine.server.offline.OfflineState;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.WriteBatch;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/** A member whose data differs from that of the others is found. */
+final class CorruptMemberIT extends ClusterTestBase {
+    @Test
+    @Tag("PE-03")
+    @Tag("SE-66")
+    void initialCorruptCheckPreventsDivergedMemberFromStarting() throws Exception {
+        List<EtcdServer> servers = bootstrap("a", "b", "c");
+        put(servers.get(0), "key", "value");
+        long corruptId = servers.get(2).node().memberId();
+        get(servers.get(2), "key");
+        servers.get(2).close();
+        corruptValue(directory.resolve("c"));
+        StorageException.CorruptionException rejected =
+                assertThrows(
+                        StorageException.CorruptionException.class,
+                        () ->
+                                start(
+                                        withCorruptCheck(
+                                                config("c", "c", false, Cluster.DEFAULT),
+                                                new CorruptCheck(
+                                                        true, Duration.ZERO, Duration.ZERO))));
+        assertTrue(
+                rejected.getMessage()
+                        .startsWith(
+                                Long.toHexString(corruptId)
+                                        + " found data inconsistency with peers"),
+                rejected.getMessage());
+    }
+
+    /** The leader asks the others for their hashes, again and again. */
+    @Test
+    @Tag("PE-03")
+    @Tag("SE-65")
+    void periodicCheckRaisesAlarmForDivergedMember() throws Exception {
+        for (String name : List.of("a", "b", "c")) reserve(name);
+        List<EtcdServer> servers = new ArrayList<>();
+        CorruptCheck frequent = new CorruptCheck(false, Duration.ofMillis(200), Duration.ZERO);
+        for (String name : List.of("a", "b", "c")) {
+            servers.add(
+                    start(withCorruptCheck(config(name, name, false, Cluster.DEFAULT), frequent)));
+        }
+        for (EtcdServer server : servers) server.ready().get(60, TimeUnit.SECONDS);
+        put(servers.get(0), "key", "value");
+        get(servers.get(2), "key");
+        long corruptId = servers.get(2).node().memberId();
+        servers.get(2).close();
+        corruptValue(directory.resolve("c"));
+        start(withCorruptCheck(config("c", "c", false, Cluster.DEFAULT), frequent));
+        Alarm corrupt = new Alarm(corruptId, Alarm.CORRUPT);
+        await(() -> servers.get(0).node().state().alarms().contains(corrupt));
+        assertEquals(Set.of(corrupt), Set.copyOf(servers.get(0).node().state().alarms()));
+    }
+
+    /** Changes the value of a key in the state of a member that is down. */
+    private static void corruptValue(Path dataDir) throws IOException {
+        try (OfflineState offline =
+                OfflineState.open(dataDir, Optional.empty(), Map.of(), Duration.ofSeconds(5))) {
+            StateStore store = offline.store();
+            WriteBatch batch = new WriteBatch();
+            try (ReadView view = store.view();
+                    Cursor cursor = view.cursor(Keyspaces.KEY, null, null, false)) {
+                assertTrue(cursor.next());
+                byte[] record = cursor.value().clone();
+                // The value is the last field of the row but perhaps one.
+                record[new String(record, StandardCharsets.ISO_8859_1).indexOf("value")] = 'V';
+                batch.put(Keyspaces.KEY, cursor.key(), record);
+            }
+            store.commit(batch, store.applied(), StateStore.Durability.SYNC).join();
+        }
+    }
+
+    private static ServerConfig withCorruptCheck(ServerConfig config, CorruptCheck check) {
+        MaintenanceConfig defaults = config.maintenance();
+        return new ServerConfig(
+                config.name(),
+                config.dataDir(),
+                config.walDir(),
+                config.addresses(),
+                config.bootstrap(),
+                config.raft(),
+                config.limits(),
+                new MaintenanceConfig(
+                        defaults.quotaBytes(),
+                        defaults.autoCompaction(),
+                        check,
+                        defaults.compactionThrottle(),
+                        defaults.slowApplyThreshold()),
+                config.storage(),
+                config.cluster());
+    }
+}

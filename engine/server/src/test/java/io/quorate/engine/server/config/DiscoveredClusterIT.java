@@ -1,0 +1,129 @@
+package io.quorate.engine.server.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.client.Client;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.dns.testing.FakeNameServer;
+import io.quorate.api.dns.testing.FakeNameServer.Service;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.server.ClusterTestBase;
+import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.config.ServerConfig.Bootstrap;
+import io.quorate.engine.server.config.ServerConfig.Cluster;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Members that do not know each other's addresses found a cluster. */
+final class DiscoveredClusterIT extends ClusterTestBase {
+    private static final Set<String> NAMES = new TreeSet<>(List.of("a", "b", "c"));
+
+    /** DNS turns the records round with each answer; names of members are in none. */
+    @Test
+    @Tag("DN-04")
+    @Tag("DN-08")
+    void bootstrapsFromSrvRecords() throws Exception {
+        List<Service> records = new ArrayList<>();
+        for (String name : NAMES) {
+            records.add(new Service(0, 0, reserve(name).port(), "localhost"));
+        }
+        String service = "_etcd-server._tcp.example.com";
+        try (FakeNameServer names = new FakeNameServer(Map.of())) {
+            names.addHost("localhost", "127.0.0.1");
+            Map<String, String> settings = Map.of("srv", "example.com", "name-server", names.url());
+            names.serve(service, records.toArray(Service[]::new)).rotateRecords();
+            assertOneCluster(startAll(new Bootstrap("dns", settings, false, "t")));
+        }
+    }
+
+    @Test
+    @Tag("FL-37")
+    @Tag("FL-38")
+    @Tag("D3-04")
+    void bootstrapsFromDiscoveryToken() throws Exception {
+        EtcdServer service = bootstrap("service").getFirst();
+        String endpoint = service.clientUrls().getFirst().text();
+        try (Client keys = Client.connect(ClientConfig.of(endpoint))) {
+            keys.kv().put("/_etcd/registry/t/_config/size", "3");
+        }
+        for (String name : NAMES) reserve(name);
+        Map<String, String> settings = Map.of("token", "t", "endpoints", endpoint);
+        Bootstrap bootstrap = new Bootstrap("token", settings, false, "unused");
+        List<EtcdServer> servers = startAll(bootstrap);
+        assertOneCluster(servers);
+
+        reserve("d");
+        ServerConfig fourth = config("d", bootstrap);
+        String message =
+                assertThrows(ConfigException.class, () -> EtcdServer.start(fourth)).getMessage();
+        assertTrue(message.contains("(discovery: cluster is full)"), message);
+
+        // A member that has data finds the others without the service.
+        service.close();
+        servers.getFirst().close();
+        EtcdServer again = start(config("a", bootstrap));
+        again.ready().get(60, TimeUnit.SECONDS);
+        assertEquals("value", get(again, "key"));
+    }
+
+    /** At the same time, for none is there before the others are. */
+    private List<EtcdServer> startAll(Bootstrap bootstrap) throws Exception {
+        List<CompletableFuture<EtcdServer>> starting = new ArrayList<>();
+        for (String name : NAMES) {
+            ServerConfig config = config(name, bootstrap);
+            starting.add(
+                    CompletableFuture.supplyAsync(
+                            () -> EtcdServer.start(config),
+                            task -> Thread.ofPlatform().name("start-" + name).start(task)));
+        }
+        List<EtcdServer> servers = new ArrayList<>();
+        for (var future : starting) servers.add(future.get(60, TimeUnit.SECONDS));
+        resources.addAll(servers);
+        return servers;
+    }
+
+    private ServerConfig config(String name, Bootstrap bootstrap) {
+        ServerConfig defaults = config(name, name, false, Cluster.DEFAULT);
+        return new ServerConfig(
+                name,
+                defaults.dataDir(),
+                defaults.walDir(),
+                defaults.addresses(),
+                bootstrap,
+                defaults.raft(),
+                defaults.limits(),
+                defaults.maintenance(),
+                defaults.storage(),
+                defaults.cluster());
+    }
+
+    private void assertOneCluster(List<EtcdServer> servers) throws Exception {
+        Set<Long> clusters = new HashSet<>();
+        for (EtcdServer server : servers) {
+            server.ready().get(60, TimeUnit.SECONDS);
+            clusters.add(server.node().clusterId());
+        }
+        assertEquals(1, clusters.size());
+        put(servers.getFirst(), "key", "value");
+        await(() -> names(servers.getLast()).equals(NAMES));
+        assertEquals("value", get(servers.getLast(), "key"));
+    }
+
+    private static Set<String> names(EtcdServer server) {
+        Set<String> names = new TreeSet<>();
+        server.node().state().members().forEach(member -> names.add(member.name()));
+        return names;
+    }
+}

@@ -1,0 +1,98 @@
+package io.quorate.engine.server.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.TestPluginBuilder;
+import io.quorate.engine.server.config.ServerConfig.Addresses;
+import io.quorate.engine.server.config.ServerConfig.Bootstrap;
+import io.quorate.engine.server.config.ServerConfig.Cluster;
+import io.quorate.engine.server.config.ServerConfig.Limits;
+import io.quorate.engine.server.config.ServerConfig.Raft;
+import io.quorate.engine.server.config.ServerConfig.Storage;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/** A member that a foreign plugin brings to its cluster. */
+@Timeout(120)
+class DiscoveryPluginTest {
+    private static final String FIND = "public Founders find(DiscoveryEnv env)";
+    private static final String PEER_URL = "http://127.0.0.1:2380";
+
+    @TempDir Path directory;
+
+    /** It knows addresses only, gives its own token, and is gone at the next start. */
+    @Test
+    @Tag("CS-03")
+    void pluginIsUsedOnlyOnFirstStartAndMayAssignNames() throws Exception {
+        TestPluginBuilder.discovery()
+                .with(
+                        FIND,
+                        "return new Founders(new java.util.TreeMap<>(java.util.Map.of(\"0\","
+                                + " env.peerUrls())), env.settings().text(\"region\", \"\"), \"0\");")
+                .install(directory.resolve("plugins"), "acme");
+        long id = MemberIds.member(List.of(PEER_URL), "eu");
+        try (EtcdServer server = EtcdServer.start(config("plugins", Map.of("region", "eu")))) {
+            server.ready().get(60, TimeUnit.SECONDS);
+            assertEquals(id, server.node().memberId());
+            assertEquals("a", server.node().state().members().getFirst().name());
+        }
+        try (EtcdServer server = EtcdServer.start(config("none", Map.of()))) {
+            server.ready().get(60, TimeUnit.SECONDS);
+            assertEquals(id, server.node().memberId());
+        }
+    }
+
+    @Test
+    void discoveryErrorFailsStartWithPluginMessage() throws IOException {
+        TestPluginBuilder.discovery()
+                .with(
+                        FIND,
+                        "throw new DiscoveryException(env.name() + \" \" + env.token() + \" \" +"
+                                + " Long.toHexString(env.memberId(\"t\")));")
+                .install(directory.resolve("plugins"), "acme");
+        assertEquals(
+                "a t " + Long.toHexString(MemberIds.member(List.of(PEER_URL), "t")),
+                startError(config("plugins", Map.of())));
+        assertTrue(
+                startError(config("none", Map.of()))
+                        .startsWith("no discovery \"acme\". Found: dns, static"));
+    }
+
+    private static String startError(ServerConfig config) {
+        return assertThrows(ConfigException.class, () -> EtcdServer.start(config).close())
+                .getMessage();
+    }
+
+    private ServerConfig config(String plugins, Map<String, String> settings) {
+        List<MemberUrl> anyPort = MemberUrl.parseList("http://127.0.0.1:0");
+        List<MemberUrl> advertised = MemberUrl.parseList(PEER_URL);
+        return new ServerConfig(
+                "a",
+                directory.resolve("data"),
+                Optional.empty(),
+                new Addresses(anyPort, anyPort, List.of(), advertised, advertised),
+                new Bootstrap("acme", settings, false, "t"),
+                Raft.DEFAULT,
+                Limits.DEFAULT,
+                MaintenanceConfig.DEFAULT,
+                new Storage("file", "file", Map.of(), Optional.of(directory.resolve(plugins))),
+                Cluster.DEFAULT);
+    }
+}

@@ -1,0 +1,172 @@
+package io.quorate.engine.server.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.TestPluginBuilder;
+import io.quorate.engine.server.config.ServerConfig.Addresses;
+import io.quorate.engine.server.config.ServerConfig.Bootstrap;
+import io.quorate.engine.server.config.ServerConfig.Cluster;
+import io.quorate.engine.server.config.ServerConfig.Limits;
+import io.quorate.engine.server.config.ServerConfig.Raft;
+import io.quorate.engine.server.config.ServerConfig.Storage;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Starts of a server whose plugins are wrong, or are told something wrong: one line says what. */
+@Tag("T32")
+@Timeout(120)
+class FaultyPluginTest {
+    private static final String OPEN_LOG = "public RaftLog openLog(StorageEnv env)";
+    private static final String OPEN_STATE = "public StateStore openState(StorageEnv env)";
+
+    @TempDir Path directory;
+
+    @Test
+    void missingNativeLibraryErrorNamesPluginAndJar() throws IOException {
+        TestPluginBuilder.storage()
+                .with(OPEN_STATE, "System.loadLibrary(\"acme-native\"); return null;")
+                .install(plugins(), "acme");
+        String message = startError(storage("file", "acme", Map.of()));
+        assertTrue(message.startsWith("storage plugin \"acme\" (version 2.5, "), message);
+        assertTrue(message.contains("acme/acme.jar) cannot open the state store in "), message);
+        assertTrue(message.contains("java.lang.UnsatisfiedLinkError: no acme-native"), message);
+        assertTrue(message.contains("install the plugin again"), message);
+        assertFalse(message.contains("\n"), message);
+    }
+
+    @Test
+    void pluginExceptionIsReportedWithRootCause() throws IOException {
+        TestPluginBuilder.storage()
+                .with(
+                        OPEN_LOG,
+                        "throw new IllegalStateException(\"no engine\", new Exception(\"no"
+                                + " license\"));")
+                .install(plugins(), "acme");
+        String message = startError(storage("acme", "file", Map.of()));
+        assertTrue(message.contains("cannot open the raft log in "), message);
+        assertTrue(
+                message.contains("no engine, caused by java.lang.Exception: no license"), message);
+    }
+
+    @Test
+    void unrelatedIllegalArgumentIsReportedAsPluginFailure() throws IOException {
+        TestPluginBuilder.storage()
+                .with(OPEN_LOG, "throw new IllegalArgumentException(\"no acme here\");")
+                .install(plugins(), "acme");
+        String message = startError(storage("acme", "file", Map.of()));
+        assertTrue(message.startsWith("storage plugin \"acme\" (version 2.5, "), message);
+    }
+
+    /** The lock of a half that was left open would make this process wait for itself for ever. */
+    @Test
+    void stateStoreIsClosedWhenLogFailsToOpen() throws Exception {
+        TestPluginBuilder.storage()
+                .with(OPEN_LOG, "throw new NoClassDefFoundError(\"com/acme/Engine\");")
+                .install(plugins(), "acme");
+        assertTrue(startError(storage("acme", "file", Map.of())).contains("com/acme/Engine"));
+        EtcdServer.start(config(storage("file", "file", Map.of()), "tcp")).close();
+    }
+
+    @Test
+    void nullFromPluginIsReported() throws IOException {
+        TestPluginBuilder.storage().with(OPEN_STATE, "return null;").install(plugins(), "acme");
+        assertTrue(startError(storage("file", "acme", Map.of())).contains("it returned null"));
+    }
+
+    @Test
+    void transportFailureNamesPluginAndJar() throws IOException {
+        TestPluginBuilder.transport()
+                .with(
+                        "public Transport open(TransportEnv env, TransportHandler handler)",
+                        "throw new UnsatisfiedLinkError(\"no verbs\");")
+                .install(plugins(), "acme");
+        String message = startError(config(storage("file", "file", Map.of()), "acme"));
+        assertTrue(message.startsWith("transport plugin \"acme\" (version 2.5, "), message);
+        assertTrue(message.contains("no verbs"), message);
+    }
+
+    @Test
+    void unknownSettingErrorListsValidSettings() {
+        var settings = Map.of("file", Map.of("state.cache-byte", "1MiB"));
+        assertEquals(
+                "state store file has no setting \"cache-byte\" (did you mean \"cache-bytes\"?); it"
+                        + " has: block-bytes, cache-bytes, memtable-bytes, tables-max",
+                startError(storage("memory", "file", settings)));
+    }
+
+    @Test
+    void settingForUnusedPluginIsRejected() {
+        var settings = Map.of("xodus", Map.of("state.cache-bytes", "1MiB"));
+        assertTrue(
+                startError(storage("file", "file", settings))
+                        .startsWith(
+                                "--storage-setting names plugin \"xodus\", which holds neither"));
+    }
+
+    @Test
+    void duplicatePluginNameFailsStartEvenIfUnused() throws IOException {
+        TestPluginBuilder.storage().install(plugins(), "one");
+        TestPluginBuilder.storage().install(plugins(), "two");
+        String message = startError(storage("file", "file", Map.of()));
+        assertTrue(message.startsWith("two storage plugins are called \"acme\": "), message);
+    }
+
+    @Test
+    void incompatibleSpiMajorVersionFailsStart() throws IOException {
+        TestPluginBuilder.storage()
+                .with("public int spiMajor()", "return 2;")
+                .install(plugins(), "acme");
+        String message = startError(storage("file", "acme", Map.of()));
+        assertTrue(message.contains("was built for version 2.0 of the storage SPI"), message);
+    }
+
+    private Path plugins() throws IOException {
+        return Files.createDirectories(directory.resolve("plugins"));
+    }
+
+    private Storage storage(String log, String state, Map<String, Map<String, String>> settings) {
+        return new Storage(log, state, settings, Optional.of(directory.resolve("plugins")));
+    }
+
+    private String startError(Storage storage) {
+        return startError(config(storage, "tcp"));
+    }
+
+    private ServerConfig config(Storage storage, String transport) {
+        List<MemberUrl> anyPort = MemberUrl.parseList("http://127.0.0.1:0");
+        List<MemberUrl> advertised = MemberUrl.parseList("http://127.0.0.1:2380");
+        return new ServerConfig(
+                "a",
+                directory.resolve("data"),
+                Optional.empty(),
+                new Addresses(anyPort, anyPort, List.of(), advertised, advertised),
+                new Bootstrap("a=http://127.0.0.1:2380", false, "t"),
+                Raft.DEFAULT,
+                Limits.DEFAULT,
+                MaintenanceConfig.DEFAULT,
+                storage,
+                new Cluster(transport, Map.of(), false, 1, false, true));
+    }
+
+    private static String startError(ServerConfig config) {
+        return assertThrows(ConfigException.class, () -> EtcdServer.start(config).close())
+                .getMessage();
+    }
+}

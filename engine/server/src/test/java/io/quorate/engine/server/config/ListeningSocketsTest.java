@@ -1,0 +1,124 @@
+package io.quorate.engine.server.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.FreePorts;
+import io.quorate.engine.server.config.ServerConfig.Addresses;
+import io.quorate.engine.server.config.ServerConfig.Bootstrap;
+import io.quorate.engine.server.config.ServerConfig.Limits;
+import io.quorate.engine.server.config.ServerConfig.Raft;
+import io.quorate.engine.server.config.ServerConfig.Storage;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Where a member listens: a port that no flag names is one that nobody guards. */
+final class ListeningSocketsTest {
+    private static final String LISTENING = "0A";
+
+    @TempDir Path directory;
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void memberListensOnlyOnConfiguredPorts() throws Exception {
+        List<MemberUrl> urls = Stream.generate(ListeningSocketsTest::freeUrl).limit(4).toList();
+        Set<Integer> before = listeningPorts();
+        ServerConfig config =
+                new ServerConfig(
+                        "a",
+                        directory,
+                        Optional.empty(),
+                        new Addresses(
+                                List.of(urls.get(0)),
+                                List.of(urls.get(1)),
+                                List.of(urls.get(2)),
+                                List.of(urls.get(3)),
+                                List.of(urls.get(0)),
+                                List.of(urls.get(1))),
+                        new Bootstrap("a=" + urls.get(0), false, "t"),
+                        Raft.DEFAULT,
+                        Limits.DEFAULT,
+                        Storage.of("memory"));
+        try (EtcdServer server = EtcdServer.start(config)) {
+            server.ready().get(60, TimeUnit.SECONDS);
+            String members = httpGet(urls.get(0), "/members");
+            assertTrue(members.contains("\"name\":\"a\""), members);
+            Set<Integer> opened = listeningPorts();
+            opened.removeAll(before);
+            assertEquals(
+                    urls.stream()
+                            .map(MemberUrl::port)
+                            .collect(Collectors.toCollection(TreeSet::new)),
+                    opened);
+        }
+    }
+
+    private static MemberUrl freeUrl() {
+        try {
+            return MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static String httpGet(MemberUrl url, String path) throws IOException {
+        HttpURLConnection connection =
+                (HttpURLConnection) URI.create(url.text() + path).toURL().openConnection();
+        try (var in = connection.getInputStream()) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
+    /** The TCP ports that this process listens on, as the kernel lists them. */
+    private static Set<Integer> listeningPorts() throws IOException {
+        Set<String> ownInodes = socketInodes();
+        Set<Integer> ports = new TreeSet<>();
+        for (String table : List.of("tcp", "tcp6")) {
+            for (String line : Files.readAllLines(Path.of("/proc/self/net", table))) {
+                String[] fields = line.strip().split("\\s+");
+                if (!fields[3].equals(LISTENING) || !ownInodes.contains(fields[9])) continue;
+                ports.add(Integer.parseInt(fields[1].substring(fields[1].indexOf(':') + 1), 16));
+            }
+        }
+        return ports;
+    }
+
+    /** The inodes of the sockets that this process has open. */
+    private static Set<String> socketInodes() throws IOException {
+        Set<String> inodes = new TreeSet<>();
+        try (Stream<Path> files = Files.list(Path.of("/proc/self/fd"))) {
+            for (Path file : files.toList()) {
+                try {
+                    String target = Files.readSymbolicLink(file).toString();
+                    if (target.startsWith("socket:[")) {
+                        inodes.add(target.substring(8, target.length() - 1));
+                    }
+                } catch (NoSuchFileException e) {
+                    // It was closed since the listing.
+                }
+            }
+        }
+        return inodes;
+    }
+}

@@ -1,0 +1,202 @@
+package io.quorate.engine.server.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.client.Client;
+import io.quorate.api.client.RetryPolicy;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.proto.AuthDisableRequest;
+import io.quorate.api.proto.AuthEnableRequest;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.AuthUserGrantRoleRequest;
+import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.config.ServerConfig.Addresses;
+import io.quorate.engine.server.config.ServerConfig.Auth;
+import io.quorate.engine.server.config.ServerConfig.Bootstrap;
+import io.quorate.engine.server.config.ServerConfig.Cluster;
+import io.quorate.engine.server.config.ServerConfig.DiscoveryRegistry;
+import io.quorate.engine.server.config.ServerConfig.HostOptions;
+import io.quorate.engine.server.config.ServerConfig.Http;
+import io.quorate.engine.server.config.ServerConfig.Limits;
+import io.quorate.engine.server.config.ServerConfig.Raft;
+import io.quorate.engine.server.config.ServerConfig.Security;
+import io.quorate.engine.server.config.ServerConfig.Storage;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.service.discovery.TokenLimits;
+import io.quorate.spi.discovery.DiscoveryProvider;
+import io.quorate.spi.discovery.tck.DiscoveryContract;
+import io.quorate.spi.discovery.tck.TestDiscoveryEnv;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The plugin {@code url} of discovery/token at the registry of engine/services/discovery-registry.
+ */
+class RegistryDiscoveryTest extends DiscoveryContract {
+    @TempDir static Path directory;
+
+    private static EtcdServer service;
+
+    @BeforeAll
+    static void serve() throws Exception {
+        List<MemberUrl> anyPort = MemberUrl.parseList("http://127.0.0.1:0");
+        List<MemberUrl> peer = MemberUrl.parseList("http://127.0.0.1:2380");
+        service =
+                EtcdServer.start(
+                        new ServerConfig(
+                                "service",
+                                directory,
+                                Optional.empty(),
+                                new Addresses(anyPort, anyPort, List.of(), peer, peer),
+                                new Bootstrap("service=http://127.0.0.1:2380", false, "t"),
+                                Raft.DEFAULT,
+                                Limits.DEFAULT,
+                                MaintenanceConfig.DEFAULT,
+                                Storage.of("memory"),
+                                Cluster.DEFAULT,
+                                new Http(
+                                        Http.DEFAULT.corsOrigins(),
+                                        Http.DEFAULT.hostWhitelist(),
+                                        true,
+                                        Http.DEFAULT.extensions(),
+                                        Optional.of(
+                                                new DiscoveryRegistry(
+                                                        "/meet", "", TokenLimits.DEFAULT))),
+                                Security.NONE,
+                                Auth.DEFAULT,
+                                HostOptions.DEFAULT,
+                                ServerConfig.Policies.DEFAULT,
+                                List.of()));
+        service.ready().get(60, TimeUnit.SECONDS);
+    }
+
+    @AfterAll
+    static void close() {
+        service.close();
+    }
+
+    private static String httpGet(String path) throws IOException {
+        String url = service.clientUrls().getFirst().text() + path;
+        try (InputStream in = URI.create(url).toURL().openStream()) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
+    private static String token(int size) {
+        try {
+            return httpGet("/meet/new?size=" + size);
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    @Override
+    protected DiscoveryProvider provider() {
+        return plugin("url");
+    }
+
+    private static DiscoveryProvider plugin(String name) {
+        return PluginRegistry.load(Optional.empty()).discovery(name);
+    }
+
+    @Override
+    protected Map<String, String> prepareCluster(Map<String, List<String>> members) {
+        return Map.of("url", token(members.size()));
+    }
+
+    /** What it hands out also serves members that meet by the v3 API, and goes after a week. */
+    @Test
+    @Tag("DS-10")
+    @Tag("D3-01")
+    void registryTokenAlsoWorksWithV3Discovery() throws Exception {
+        String url = token(1);
+        Map<String, String> settings =
+                Map.of(
+                        "token",
+                        url.substring(url.lastIndexOf('/') + 1),
+                        "endpoints",
+                        service.clientUrls().getFirst().text());
+        TestDiscoveryEnv member =
+                TestDiscoveryEnv.of("a", List.of("http://a:1"), plugin("token"), settings);
+        assertEquals("a=http://a:1", plugin("token").discover(member).toString());
+        assertTrue(
+                service.node().state().leases().stream()
+                        .anyMatch(lease -> lease.ttl() == TokenLimits.DEFAULT.ttl().toSeconds()));
+    }
+
+    /** Any directory of the v2 API does as well, without a registry. */
+    @Test
+    @Tag("DS-01")
+    @Tag("DS-09")
+    void discoveryWorksWithPlainV2Directory() throws IOException {
+        String url = service.clientUrls().getFirst().text() + "/v2/keys/discovery/meeting";
+        HttpURLConnection size =
+                (HttpURLConnection) URI.create(url + "/_config/size").toURL().openConnection();
+        size.setRequestMethod("PUT");
+        size.setRequestProperty("Content-Type", "application/x-www-form-urlencoded");
+        size.setDoOutput(true);
+        size.getOutputStream().write("value=1".getBytes(StandardCharsets.US_ASCII));
+        assertEquals(201, size.getResponseCode());
+        TestDiscoveryEnv member =
+                TestDiscoveryEnv.of("a", List.of("http://a:1"), provider(), Map.of("url", url));
+        assertEquals("a=http://a:1", provider().discover(member).toString());
+    }
+
+    /** The registry writes its own keys, whoever may write others. */
+    @Test
+    void registryWorksWithAuthEnabled() {
+        ClientConfig anonymous = ClientConfig.of(service.clientUrls().getFirst().text());
+        try (Client client = Client.connect(anonymous);
+                Client root = Client.connect(anonymous.withCredentials("root", "pw"))) {
+            client.call(
+                    AuthGrpc.getUserAddMethod(),
+                    AuthUserAddRequest.newBuilder().setName("root").setPassword("pw").build(),
+                    RetryPolicy.NON_IDEMPOTENT);
+            client.call(
+                    AuthGrpc.getUserGrantRoleMethod(),
+                    AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build(),
+                    RetryPolicy.NON_IDEMPOTENT);
+            client.call(
+                    AuthGrpc.getAuthEnableMethod(),
+                    AuthEnableRequest.getDefaultInstance(),
+                    RetryPolicy.NON_IDEMPOTENT);
+            try {
+                Map<String, String> settings = Map.of("url", token(1));
+                TestDiscoveryEnv member =
+                        TestDiscoveryEnv.of("a", List.of("http://a:1"), provider(), settings);
+                assertEquals("a=http://a:1", provider().discover(member).toString());
+            } finally {
+                root.call(
+                        AuthGrpc.getAuthDisableMethod(),
+                        AuthDisableRequest.getDefaultInstance(),
+                        RetryPolicy.NON_IDEMPOTENT);
+            }
+        }
+    }
+
+    @Test
+    @Tag("DS-12")
+    void registryDoesNotShadowOtherEndpoints() throws Exception {
+        assertEquals("OK", httpGet("/meet/health"));
+        assertTrue(httpGet("/health").startsWith("{\"health\":\"true\""));
+    }
+}

@@ -1,0 +1,148 @@
+package io.quorate.engine.server.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.client.Client;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.config.ServerConfig.Addresses;
+import io.quorate.engine.server.config.ServerConfig.Bootstrap;
+import io.quorate.engine.server.config.ServerConfig.Limits;
+import io.quorate.engine.server.config.ServerConfig.Raft;
+import io.quorate.engine.server.config.ServerConfig.Storage;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.spi.discovery.DiscoveryException;
+import io.quorate.spi.discovery.DiscoveryProvider;
+import io.quorate.spi.discovery.tck.DiscoveryContract;
+import io.quorate.spi.discovery.tck.TestDiscoveryEnv;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+
+/** The plugin {@code token} of discovery/token, whose members meet in a member of this process. */
+class TokenDiscoveryTest extends DiscoveryContract {
+    @TempDir static Path directory;
+
+    private static EtcdServer service;
+    private static Client client;
+
+    @BeforeAll
+    static void serve() throws Exception {
+        List<MemberUrl> anyPort = MemberUrl.parseList("http://127.0.0.1:0");
+        List<MemberUrl> peer = MemberUrl.parseList("http://127.0.0.1:2380");
+        service =
+                EtcdServer.start(
+                        new ServerConfig(
+                                "service",
+                                directory,
+                                Optional.empty(),
+                                new Addresses(anyPort, anyPort, List.of(), peer, peer),
+                                new Bootstrap("service=http://127.0.0.1:2380", false, "t"),
+                                Raft.DEFAULT,
+                                Limits.DEFAULT,
+                                Storage.of("memory")));
+        service.ready().get(60, TimeUnit.SECONDS);
+        client = Client.connect(ClientConfig.of(service.clientUrls().getFirst().text()));
+    }
+
+    @AfterAll
+    static void close() {
+        client.close();
+        service.close();
+    }
+
+    @Override
+    protected DiscoveryProvider provider() {
+        return PluginRegistry.load(Optional.empty()).discovery("token");
+    }
+
+    @Override
+    protected Map<String, String> prepareCluster(Map<String, List<String>> members) {
+        return announce(String.valueOf(members.size()));
+    }
+
+    private static Map<String, String> announce(String size) {
+        String token = UUID.randomUUID().toString();
+        client.kv().put("/_etcd/registry/" + token + "/_config/size", size);
+        String endpoint = service.clientUrls().getFirst().text();
+        // The service has no users, and so does not look at the password.
+        return Map.of(
+                "token",
+                token,
+                "endpoints",
+                endpoint,
+                "user",
+                "who-is-secret",
+                "password",
+                "sesame");
+    }
+
+    @Test
+    @Tag("D3-01")
+    void membersAreRegisteredInEtcdKeyLayout() {
+        Map<String, String> settings = announce("1");
+        TestDiscoveryEnv member = env("a", "http://10.0.0.1:2380", settings);
+        String token = settings.get("token");
+        assertEquals(token, provider().discover(member).token());
+        assertEquals(
+                "a=http://10.0.0.1:2380",
+                client.kv()
+                        .get(members(settings) + Long.toHexString(member.memberId(token)))
+                        .orElseThrow()
+                        .getValue()
+                        .toStringUtf8());
+    }
+
+    private static String members(Map<String, String> settings) {
+        return "/_etcd/registry/" + settings.get("token") + "/members/";
+    }
+
+    @Test
+    @Tag("D3-03")
+    @Tag("D3-04")
+    void extraMemberIsRejectedWithoutRegistering() {
+        Map<String, String> settings = announce("1");
+        provider().discover(env("a", "http://10.0.0.1:2380", settings));
+        String message = discoveryError(env("b", "http://10.0.0.2:2380", settings));
+        assertTrue(
+                message.startsWith(
+                        "failed to join discovery cluster (discovery: cluster is full); make"),
+                message);
+        assertEquals(1, client.kv().prefix(members(settings)).size());
+    }
+
+    @Test
+    @Tag("D3-04")
+    void missingSizeErrorIncludesRemediationCommand() {
+        Map<String, String> settings = new HashMap<>(announce("3"));
+        settings.put("token", "nobody-knows");
+        assertEquals(
+                "failed to join discovery cluster (discovery: size key not found); say how many"
+                        + " members the cluster shall have: etcdctl put"
+                        + " /_etcd/registry/nobody-knows/_config/size 3",
+                discoveryError(env("a", "http://10.0.0.1:2380", settings)));
+    }
+
+    private TestDiscoveryEnv env(String name, String url, Map<String, String> settings) {
+        return TestDiscoveryEnv.of(name, List.of(url), provider(), settings);
+    }
+
+    private String discoveryError(TestDiscoveryEnv member) {
+        return assertThrows(DiscoveryException.class, () -> provider().discover(member))
+                .getMessage();
+    }
+}

@@ -1,0 +1,166 @@
+package io.quorate.engine.server.offline;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.engine.server.LiveMember;
+import io.quorate.engine.server.config.ServerConfig.Storage;
+import io.quorate.engine.state.membership.MemberJson;
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.spi.storage.StateStore.Durability;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.WriteBatch;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Optional;
+
+/** Keys of the v2 API become keys of the v3 API while the member is stopped. */
+@Timeout(120)
+@Tag("CT-61")
+class KeyMigrationTest {
+    @TempDir Path tempDir;
+
+    private int migrate(String directory, boolean includeTtlKeys, Optional<Path> transformer)
+            throws IOException {
+        return KeyMigration.run(
+                new KeyMigration.Request(
+                        tempDir.resolve(directory),
+                        Optional.empty(),
+                        includeTtlKeys,
+                        transformer,
+                        Storage.of("file")));
+    }
+
+    private int migrate(String directory) throws IOException {
+        return migrate(directory, true, Optional.empty());
+    }
+
+    private LiveMember start(String directory) throws Exception {
+        return new LiveMember(tempDir.resolve(directory), "file");
+    }
+
+    /** Index of the last change, as the v2 API tells it. */
+    private static long index(String response) {
+        return Long.parseLong(response.replaceAll("(?s).*?\"modifiedIndex\":(\\d+).*", "$1"));
+    }
+
+    @Test
+    void indexesBecomeRevisionsInEmptyV3Store() throws Exception {
+        long changed;
+        try (LiveMember member = start("member")) {
+            member.v2("/foo", "value=first");
+            member.v2("/dir/_hidden", "value=%3Cb%3E");
+            changed = index(member.v2("/foo", "value=bar"));
+            StorageException running =
+                    assertThrows(StorageException.LockedException.class, () -> migrate("member"));
+            assertTrue(running.getMessage().contains("stop it first"), running::getMessage);
+            // A crash leaves all of this in the log and nothing in the state.
+            member.copyAsCrashed(tempDir.resolve("crashed"));
+        }
+        for (String directory : List.of("member", "crashed")) {
+            assertEquals(2, migrate(directory));
+            assertEquals(0, migrate(directory));
+            try (LiveMember member = start(directory)) {
+                KeyValue foo = member.find("/foo");
+                assertEquals("bar", foo.getValue().toStringUtf8());
+                assertEquals(changed, foo.getModRevision());
+                assertEquals(1, foo.getVersion());
+                assertEquals("<b>", member.get("/dir/_hidden"));
+                assertEquals(changed + 1, member.put("/foo", "v3"));
+                assertEquals(changed, index(member.v2("/foo", "")));
+            }
+        }
+    }
+
+    @Test
+    void existingV3KeysGetNewVersions() throws Exception {
+        long created;
+        try (LiveMember member = start("member")) {
+            created = member.put("/both", "of v3");
+            member.put("own", "of v3");
+            member.v2("/both", "value=of v2");
+            member.v2("/lives", "value=1&ttl=1000");
+        }
+        assertEquals(1, migrate("member", false, Optional.empty()));
+        assertEquals(1, migrate("member"));
+        try (LiveMember member = start("member")) {
+            KeyValue both = member.find("/both");
+            assertEquals("of v2", both.getValue().toStringUtf8());
+            assertEquals(created, both.getCreateRevision());
+            assertEquals(2, both.getVersion());
+            assertEquals("of v3", member.get("own"));
+            assertEquals("1", member.get("/lives"));
+        }
+    }
+
+    @Test
+    void transformerProducesTheKeys() throws Exception {
+        try (LiveMember member = start("member")) {
+            member.v2("/dir/foo", "value=bar");
+        }
+        Path nodes = tempDir.resolve("nodes");
+        // A KeyValue: key "new", revisions 5 and 6, version 1, value "v".
+        Path program =
+                program(
+                        "cat >" + nodes,
+                        "printf '\\016\\0\\0\\0\\0\\0\\0\\0'",
+                        "printf '\\012\\003new\\020\\005\\030\\006\\040\\001\\052\\001v'");
+        assertEquals(1, migrate("member", true, Optional.of(program)));
+        String input = Files.readString(nodes).replaceAll("Index\":\\d+", "Index\":N");
+        assertEquals(
+                """
+                {"key":"/dir","dir":true,"modifiedIndex":N,"createdIndex":N}
+                {"key":"/dir/foo","value":"bar","modifiedIndex":N,"createdIndex":N}
+                """,
+                input);
+        for (String script : List.of("cat >/dev/null; exit 3", "exit 3", "cat")) {
+            Path failing = program(script);
+            assertThrows(
+                    IOException.class, () -> migrate("member", true, Optional.of(failing)), script);
+        }
+        try (LiveMember member = start("member")) {
+            assertEquals("v", member.get("new"));
+            assertEquals("", member.get("/dir/foo"));
+        }
+    }
+
+    private Path program(String... lines) throws IOException {
+        Path program = Files.createTempFile(tempDir, "transform", "");
+        Files.writeString(program, "#!/bin/sh\n" + String.join("\n", lines) + "\n");
+        return Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
+    }
+
+    @Test
+    void unappliedEntriesInMultiMemberClusterAreRejected() throws Exception {
+        try (LiveMember member = start("member")) {
+            member.v2("/foo", "value=bar");
+            member.copyAsCrashed(tempDir.resolve("crashed"));
+        }
+        try (var stores = new OfflineStores(Storage.of("file"));
+                var stopped =
+                        StoppedMember.open(stores, tempDir.resolve("crashed"), Optional.empty())) {
+            WriteBatch batch = new WriteBatch();
+            for (long id = 1; id <= 2; id++) {
+                Member member =
+                        new Member(id, "m" + id, List.of("http://m" + id), List.of(), false);
+                batch.put(Keyspaces.MEMBERS, new byte[] {(byte) id}, MemberJson.write(member));
+            }
+            stopped.state().commit(batch, stopped.state().applied(), Durability.SYNC).join();
+        }
+        ConfigException rejected = assertThrows(ConfigException.class, () -> migrate("crashed"));
+        assertTrue(rejected.getMessage().contains("start all members"), rejected::getMessage);
+    }
+}

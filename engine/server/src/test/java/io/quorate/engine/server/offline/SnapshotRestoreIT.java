@@ -1,0 +1,232 @@
+package io.quorate.engine.server.offline;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.proto.ClusterGrpc;
+import io.quorate.api.proto.CompactionRequest;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.Member;
+import io.quorate.api.proto.MemberListRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.engine.formats.bbolt.BoltFile;
+import io.quorate.engine.formats.bbolt.BoltStateStore;
+import io.quorate.engine.server.LiveMember;
+import io.quorate.engine.server.config.ServerConfig.Storage;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.v2store.V2Node;
+import io.quorate.engine.v2store.V2Result;
+import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Snapshots of a member in this process become new members. */
+@Timeout(120)
+class SnapshotRestoreIT {
+    private static final String PEER = "http://127.0.0.1:2380";
+
+    @TempDir Path directory;
+
+    @Test
+    @Tag("UT-03")
+    @Tag("UT-04")
+    void restoredMemberServesSnapshotData() throws Exception {
+        Path snapshot = directory.resolve("snapshot.db");
+        int hash;
+        try (LiveMember old = new LiveMember(directory.resolve("old"), "file")) {
+            for (int i = 0; i < 300; i++) old.put("key" + i, "value" + i);
+            old.kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(utf8("key7")).build());
+            hash = old.hash();
+            old.save(snapshot);
+        }
+        restore(request(snapshot, "restored", 0));
+        try (LiveMember restored = new LiveMember(directory.resolve("restored"), "file")) {
+            assertEquals(hash, restored.hash());
+            assertEquals("value8", restored.get("key8"));
+            assertEquals("", restored.get("key7"));
+            Member self =
+                    ClusterGrpc.newBlockingStub(restored.channel)
+                            .memberList(MemberListRequest.getDefaultInstance())
+                            .getMembers(0);
+            assertEquals("a", self.getName());
+            long revision = restored.put("after", "restore");
+            assertEquals(303, revision);
+        }
+        try (LiveMember again = new LiveMember(directory.resolve("restored"), "file")) {
+            assertEquals("restore", again.get("after"));
+        }
+    }
+
+    @Test
+    @Tag("UT-05")
+    void bumpedRevisionIsMarkedCompacted() throws Exception {
+        Path snapshot = directory.resolve("snapshot.db");
+        try (LiveMember old = new LiveMember(directory.resolve("old"), "file")) {
+            for (int i = 0; i < 10; i++) old.put("k", "v" + i);
+            old.save(snapshot);
+        }
+        restore(request(snapshot, "restored", 1000));
+        try (LiveMember restored = new LiveMember(directory.resolve("restored"), "file")) {
+            assertEquals("v9", restored.get("k"));
+            assertEquals(1012, restored.put("x", "y"));
+            StatusRuntimeException rejected =
+                    assertThrows(
+                            StatusRuntimeException.class,
+                            () ->
+                                    restored.kv.range(
+                                            RangeRequest.newBuilder()
+                                                    .setKey(utf8("k"))
+                                                    .setRevision(11)
+                                                    .build()));
+            assertEquals(
+                    "etcdserver: mvcc: required revision has been compacted",
+                    rejected.getStatus().getDescription());
+            assertEquals(Status.Code.OUT_OF_RANGE, rejected.getStatus().getCode());
+        }
+    }
+
+    @Test
+    @Tag("UT-07")
+    void snapshotHashEqualsMemberHash() throws Exception {
+        Path snapshot = directory.resolve("snapshot.db");
+        int hash;
+        try (LiveMember old = new LiveMember(directory.resolve("old"), "memory")) {
+            for (int i = 0; i < 50; i++) old.put("k" + i % 5, "v" + i);
+            old.kv.compact(
+                    CompactionRequest.newBuilder().setRevision(30).setPhysical(true).build());
+            hash = old.hash();
+            old.save(snapshot);
+        }
+        try (BoltFile file = BoltFile.open(snapshot);
+                StateMachine state = StateMachine.open(new BoltStateStore(file))) {
+            assertEquals(hash, state.hashKv(0).hash());
+            assertEquals(30, state.hashKv(0).compactRevision());
+        }
+    }
+
+    @Test
+    @Tag("UT-04")
+    void rejectedRestoreLeavesTargetUnchanged() throws Exception {
+        Path snapshot = directory.resolve("snapshot.db");
+        try (LiveMember old = new LiveMember(directory.resolve("old"), "memory")) {
+            for (int i = 0; i < 500; i++) old.put("key" + i, "value" + i);
+            old.save(snapshot);
+        }
+        byte[] original = Files.readAllBytes(snapshot);
+
+        Files.write(snapshot, Arrays.copyOf(original, original.length - 32));
+        assertRejected(
+                ConfigException.class,
+                snapshot,
+                "snapshot missing hash but --skip-hash-check=false");
+
+        byte[] flipped = original.clone();
+        flipped[original.length / 2] ^= 1;
+        Files.write(snapshot, flipped);
+        assertRejected(StorageException.CorruptionException.class, snapshot, "expected sha256 [");
+
+        Files.write(snapshot, Arrays.copyOf(original, original.length / 2));
+        assertRejected(StorageException.CorruptionException.class, snapshot, "is truncated");
+
+        Files.write(snapshot, new byte[8192]);
+        assertRejected(
+                StorageException.IncompatibleFormatException.class,
+                snapshot,
+                "is not a bbolt file");
+
+        Files.write(snapshot, original);
+        Files.createDirectories(directory.resolve("target/something"));
+        ConfigException notEmpty =
+                assertThrows(ConfigException.class, () -> restore(request(snapshot, "target", 0)));
+        assertEquals(
+                "data-dir \"" + directory.resolve("target") + "\" not empty or could not be read",
+                notEmpty.getMessage());
+    }
+
+    /** The files are those of real etcds; {@code engine/etcd-formats} says what they have seen. */
+    @ParameterizedTest
+    @ValueSource(strings = {"2.3.8", "3.4.23"})
+    @Tag("PK-29")
+    void restoresV2KeysFromEtcdDataDirectory(String version) throws Exception {
+        Path etcd = directory.resolve("etcd");
+        unpack(Path.of("../etcd-formats/src/test/resources/etcd-" + version + ".zip"), etcd);
+        restore(request(etcd, "restored", 0));
+        try (OfflineState offline =
+                        OfflineState.open(
+                                directory.resolve("restored"),
+                                Optional.empty(),
+                                Map.of(),
+                                Duration.ofSeconds(10));
+                StateMachine state = StateMachine.open(offline.store())) {
+            var found = (V2Result.Found) state.v2Store().get("/1/message");
+            assertEquals("<b> & \"ü\" 😀", ((V2Node.File) found.node()).value());
+            assertEquals(50, state.v2Store().index());
+        }
+        try (LiveMember restored = new LiveMember(directory.resolve("restored"), "file")) {
+            assertEquals(2, restored.put("first", "key"));
+        }
+    }
+
+    private static void unpack(Path zip, Path into) throws IOException {
+        try (FileSystem files = FileSystems.newFileSystem(zip);
+                Stream<Path> paths = Files.walk(files.getPath("/"))) {
+            for (Path file : paths.filter(Files::isRegularFile).toList()) {
+                Path target = into.resolve(file.toString().substring(1));
+                Files.createDirectories(target.getParent());
+                Files.copy(file, target);
+            }
+        }
+    }
+
+    private static void restore(SnapshotRestore.Request request) throws IOException {
+        SnapshotRestore.run(request, (message, fields) -> {});
+    }
+
+    private void assertRejected(
+            Class<? extends Exception> type, Path snapshot, String expectedMessage) {
+        Exception e = assertThrows(type, () -> restore(request(snapshot, "target", 0)));
+        assertTrue(e.getMessage().contains(expectedMessage), e.getMessage());
+        assertFalse(Files.exists(directory.resolve("target")));
+    }
+
+    private SnapshotRestore.Request request(Path snapshot, String target, long bump) {
+        return new SnapshotRestore.Request(
+                snapshot,
+                false,
+                bump,
+                "a",
+                PEER,
+                "a=" + PEER,
+                "restored",
+                directory.resolve(target),
+                Optional.empty(),
+                Storage.of("file"));
+    }
+
+    private static ByteString utf8(String text) {
+        return ByteString.copyFromUtf8(text);
+    }
+}

@@ -1,0 +1,182 @@
+package io.quorate.engine.server.offline;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.server.TestPluginBuilder;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.storage.Stores;
+import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StateStore.Durability;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider.Part;
+import io.quorate.spi.storage.WriteBatch;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+class StorageMigrationTest {
+    private static final Keyspace KEYS = new Keyspace(1, "key");
+
+    @TempDir Path directory;
+
+    private static ServerConfig.Storage plugins(String log, String state) {
+        return new ServerConfig.Storage(log, state, Map.of(), Optional.empty());
+    }
+
+    private static <T> T open(Path path, String plugin, Part part, Class<T> type)
+            throws IOException {
+        Files.createDirectories(path);
+        var provider = PluginRegistry.load(Optional.empty()).find(plugin, part).provider();
+        var env =
+                new Stores.Env(
+                        path,
+                        new io.quorate.spi.plugin.Settings(plugin, Map.of()),
+                        Runnable::run,
+                        (timing, nanos) -> {},
+                        failure -> {});
+        return type.cast(part == Part.LOG ? provider.openLog(env) : provider.openState(env));
+    }
+
+    private void writeMember(Path dataDir, String plugin) throws IOException {
+        RaftLog log = open(ServerConfig.logDir(dataDir), plugin, Part.LOG, RaftLog.class);
+        log.initialize(new LogIdentity(7, 8));
+        for (long i = 1; i <= 40; i++) {
+            byte[] data = new byte[(int) (1 + i * 5000 % 90_000)];
+            data[0] = (byte) i;
+            log.append(List.of(new LogEntry(i, 1 + i / 20, 0, data)), new HardState(3, 8, i - 1));
+        }
+        log.append(List.of(), new HardState(3, 8, 40)).join();
+        log.compact(12);
+        log.close();
+        StateStore state =
+                open(ServerConfig.stateDir(dataDir), plugin, Part.STATE, StateStore.class);
+        for (int i = 0; i < 300; i++) {
+            WriteBatch batch = new WriteBatch();
+            byte[] key = "k%04d".formatted(i).getBytes();
+            batch.put(KEYS, key, new byte[i * 10]);
+            batch.put(new Keyspace(255, "last"), key, key);
+            state.commit(batch, new LogPosition(i + 1, 2), Durability.LAZY);
+        }
+        state.commit(new WriteBatch(), new LogPosition(301, 2), Durability.SYNC).join();
+        state.close();
+    }
+
+    @Test
+    void migrationAcrossPluginsPreservesDigests() throws IOException {
+        Path first = directory.resolve("a");
+        Path second = directory.resolve("b");
+        Path third = directory.resolve("c");
+        writeMember(first, "file");
+        var forward =
+                StorageMigration.run(
+                        new StorageMigration.Request(
+                                first, Optional.empty(), second, plugins("xodus", "xodus")));
+        var back =
+                StorageMigration.run(
+                        new StorageMigration.Request(
+                                second, Optional.empty(), third, plugins("file", "xodus")));
+        assertEquals(600, forward.records());
+        assertEquals(28, forward.entries());
+        assertEquals(forward, back);
+        RaftLog log = open(ServerConfig.logDir(third), "file", Part.LOG, RaftLog.class);
+        assertEquals(new LogIdentity(7, 8), log.identity());
+        assertEquals(12, log.baseIndex());
+        assertEquals(new HardState(3, 8, 40), log.hardState());
+        assertEquals(3, log.term(40));
+        log.close();
+        StateStore state =
+                open(ServerConfig.stateDir(third), "xodus", Part.STATE, StateStore.class);
+        assertEquals(new LogPosition(301, 2), state.applied());
+        try (ReadView view = state.view()) {
+            assertArrayEquals(new byte[2990], view.get(KEYS, "k0299".getBytes()));
+        }
+        state.close();
+    }
+
+    @Test
+    void runningMemberAndNonEmptyTargetAreRejected() throws IOException {
+        Path first = directory.resolve("a");
+        writeMember(first, "file");
+        var request =
+                new StorageMigration.Request(
+                        first, Optional.empty(), directory.resolve("b"), plugins("xodus", "file"));
+        RaftLog running = open(ServerConfig.logDir(first), "file", Part.LOG, RaftLog.class);
+        assertThrows(StorageException.LockedException.class, () -> StorageMigration.run(request));
+        running.close();
+        StorageMigration.run(request);
+        assertTrue(
+                assertThrows(ConfigException.class, () -> StorageMigration.run(request))
+                        .getMessage()
+                        .contains("is not empty"));
+    }
+
+    /** Whatever it is asked for is there, and empty. */
+    private static final String LOSSY_STATE_STORE =
+            """
+            return (StateStore) new java.lang.reflect.InvocationHandler() {
+                public Object invoke(Object on, java.lang.reflect.Method method, Object[] given) {
+                    Class<?> type = method.getReturnType();
+                    if (type == boolean.class) return false;
+                    if (type == Applied.class) return new Applied(301, 2);
+                    return type.isInterface() ? as(type) : null;
+                }
+                Object as(Class<?> type) {
+                    return java.lang.reflect.Proxy.newProxyInstance(
+                            type.getClassLoader(), new Class<?>[] {type}, this);
+                }
+            }.as(StateStore.class);
+            """;
+
+    @Test
+    void mismatchedCopyIsRejected() throws IOException {
+        Path first = directory.resolve("a");
+        writeMember(first, "file");
+        Path vendor = Files.createDirectory(directory.resolve("plugins"));
+        TestPluginBuilder.storage()
+                .with("public StateStore openState(StorageEnv env)", LOSSY_STATE_STORE)
+                .install(vendor, "acme");
+        var into = new ServerConfig.Storage("file", "acme", Map.of(), Optional.of(vendor));
+        var request =
+                new StorageMigration.Request(first, Optional.empty(), directory.resolve("b"), into);
+        String message =
+                assertThrows(
+                                StorageException.CorruptionException.class,
+                                () -> StorageMigration.run(request))
+                        .getMessage();
+        assertTrue(message.startsWith("the copy of the state has 0 items of digest "), message);
+        assertTrue(message.contains(", and should have 600 of digest "), message);
+    }
+
+    @Test
+    void nonDurableTargetPluginIsRejected() throws IOException {
+        Path first = directory.resolve("a");
+        writeMember(first, "file");
+        var request =
+                new StorageMigration.Request(
+                        first,
+                        Optional.empty(),
+                        directory.resolve("b"),
+                        plugins("memory", "xodus"));
+        assertThrows(ConfigException.class, () -> StorageMigration.run(request));
+        assertTrue(Files.notExists(directory.resolve("b")));
+    }
+}

@@ -1,0 +1,213 @@
+package io.quorate.engine.server.plugin;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.server.TestPluginBuilder;
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.StorageProvider.Part;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+@Tag("T32")
+class PluginRegistryTest {
+    @TempDir Path directory;
+
+    @Test
+    void findsPluginsOnModulePath() {
+        PluginRegistry plugins = PluginRegistry.load(Optional.empty());
+        List<String> names =
+                plugins.storagePlugins().stream().map(PluginRegistry.StoragePlugin::name).toList();
+        assertEquals(List.of("file", "memory", "xodus"), names);
+        assertEquals("memory", plugins.find("memory", Part.STATE).name());
+    }
+
+    @Test
+    void pluginsOfAllKindsAreListed() throws IOException {
+        TestPluginBuilder.transport().install(directory, "acme");
+        List<String> listed =
+                PluginRegistry.load(Optional.of(directory)).list().stream()
+                        .map(plugin -> plugin.kind() + " " + plugin.name())
+                        .toList();
+        assertEquals(
+                List.of(
+                        "storage (log, state) file",
+                        "storage (log, state) memory",
+                        "storage (log, state) xodus",
+                        "transport acme",
+                        "transport http2",
+                        "transport tcp",
+                        "discovery dns",
+                        "discovery static",
+                        "discovery token",
+                        "discovery url"),
+                listed);
+    }
+
+    @Test
+    void unknownNameErrorListsInstalledPluginsAndSuggestion() {
+        PluginRegistry plugins = PluginRegistry.load(Optional.of(directory.resolve("missing")));
+        assertEquals(
+                "no state store \"mmeory\"; did you mean \"memory\"? Found: file, memory, xodus",
+                lookupError(plugins, "mmeory", Part.STATE));
+        assertEquals(
+                "no raft log \"rocks\". Found: file, memory, xodus",
+                lookupError(plugins, "rocks", Part.LOG));
+    }
+
+    /** Without the folders: a build of one module finds the others elsewhere. */
+    private static String lookupError(PluginRegistry plugins, String name, Part part) {
+        return assertThrows(ConfigException.class, () -> plugins.find(name, part))
+                .getMessage()
+                .replaceAll(" \\([^)]*\\)", "");
+    }
+
+    @Test
+    void pluginDirectoryIsLoadedInItsOwnLayer() throws IOException {
+        TestPluginBuilder.storage().install(directory, "acme");
+        PluginRegistry.StoragePlugin plugin =
+                PluginRegistry.load(Optional.of(directory)).find("acme", Part.LOG);
+        assertEquals("2.5", plugin.version());
+        assertTrue(plugin.location().endsWith("acme/acme.jar"), plugin.location());
+        ModuleLayer layer = plugin.provider().getClass().getModule().getLayer();
+        assertTrue(layer != PluginRegistryTest.class.getModule().getLayer());
+    }
+
+    @Test
+    void requiredPluginMustBeInstalledInThatVersion() throws IOException {
+        TestPluginBuilder.storage().install(directory, "acme");
+        PluginRegistry plugins = PluginRegistry.load(Optional.of(directory));
+        plugins.require(List.of("memory", "acme", "acme:2.5"));
+        for (String required : List.of("acme:2.6", "rocks", "rocks:1.0.0")) {
+            String message =
+                    assertThrows(
+                                    ConfigException.class,
+                                    () -> plugins.require(List.of("memory", required)))
+                            .getMessage();
+            assertTrue(message.contains("the plugin " + required + ","), message);
+            assertTrue(message.contains("etcd plugins install"), message);
+        }
+    }
+
+    @Test
+    void duplicateNameErrorListsBothLocations() throws IOException {
+        TestPluginBuilder.storage().install(directory, "one");
+        TestPluginBuilder.storage().install(directory, "two");
+        assertLoadFails("two storage plugins are called \"acme\": ", "one/one.jar", "two/two.jar");
+    }
+
+    @Test
+    void pluginCannotShadowBuiltInPlugin() throws IOException {
+        TestPluginBuilder.storage().named("memory").install(directory, "acme");
+        assertLoadFails("two storage plugins are called \"memory\": ");
+    }
+
+    @Test
+    void incompatibleSpiMajorVersionIsRejected() throws IOException {
+        TestPluginBuilder.storage()
+                .with("public int spiMajor()", "return 7;")
+                .install(directory, "acme");
+        assertLoadFails(
+                "storage plugin \"acme\" (",
+                "acme/acme.jar) was built for version 7.0 of the storage SPI; this server has",
+                "Install a version of the plugin for it");
+    }
+
+    @Test
+    void newerSpiMinorVersionIsRejected() throws IOException {
+        int later = StorageProvider.SPI_MINOR + 1;
+        TestPluginBuilder.storage()
+                .with("public int spiMinor()", "return " + later + ";")
+                .install(directory, "acme");
+        assertLoadFails(
+                "was built for version " + StorageProvider.SPI_MAJOR + "." + later,
+                "Install a newer server, or an older version of the plugin");
+    }
+
+    @Test
+    void constructorFailureIsReportedWithCause() throws IOException {
+        TestPluginBuilder.storage()
+                .with("public Provider()", "throw new IllegalStateException(\"no native part\");")
+                .install(directory, "acme");
+        assertLoadFails("cannot be made", "no native part", directory.resolve("acme").toString());
+    }
+
+    @Test
+    void pluginWhoseNameThrowsIsRejected() throws IOException {
+        TestPluginBuilder.storage()
+                .with("public String name()", "throw new IllegalStateException(\"who am I\");")
+                .install(directory, "acme");
+        assertLoadFails("cannot be made", "who am I", directory.resolve("acme").toString());
+    }
+
+    @Test
+    void invalidJarErrorNamesItsDirectory() throws IOException {
+        Files.createDirectories(directory.resolve("broken"));
+        Files.writeString(directory.resolve("broken/a.jar"), "not a jar");
+        assertLoadFails(directory.resolve("broken").toString());
+    }
+
+    @Test
+    void directoryWithoutProviderIsRejected() throws IOException {
+        TestPluginBuilder.storage().withoutProvides().install(directory, "acme");
+        assertLoadFails(
+                "no plugin is in " + directory.resolve("acme"),
+                "none of its modules (com.acme) provides one of"
+                        + " io.quorate.spi.storage.StorageProvider, ");
+    }
+
+    /** Its provider would implement an interface that only looks like the server's. */
+    @Test
+    void pluginThatBundlesSpiIsRejected() throws IOException {
+        TestPluginBuilder.storage().install(directory, "acme");
+        URI spi =
+                StorageProvider.class
+                        .getModule()
+                        .getLayer()
+                        .configuration()
+                        .findModule("io.quorate.spi.storage")
+                        .flatMap(module -> module.reference().location())
+                        .orElseThrow();
+        TestPluginBuilder.copy(Path.of(spi), directory.resolve("acme/spi-storage.jar"));
+        assertLoadFails(
+                "the plugin in " + directory.resolve("acme") + " brings a copy of the SPI",
+                "spi-storage.jar",
+                "scope provided");
+    }
+
+    @Test
+    void misplacedJarsAreRejected() throws IOException {
+        TestPluginBuilder.storage().install(directory.resolve("target"), "acme");
+        assertLoadFails("there is no jar in " + directory.resolve("target"));
+        Files.move(directory.resolve("target/acme/acme.jar"), directory.resolve("acme.jar"));
+        assertLoadFails(directory.resolve("acme.jar") + " has no folder");
+    }
+
+    @Test
+    void unrelatedFilesAreIgnored() throws IOException {
+        Files.writeString(directory.resolve("README.md"), "Plugins go here.");
+        Files.createDirectories(directory.resolve("empty"));
+        Files.createDirectories(directory.resolve(".hidden/folder"));
+        assertEquals(3, PluginRegistry.load(Optional.of(directory)).storagePlugins().size());
+    }
+
+    private void assertLoadFails(String... fragments) {
+        String message =
+                assertThrows(
+                                ConfigException.class,
+                                () -> PluginRegistry.load(Optional.of(directory)))
+                        .getMessage();
+        for (String fragment : fragments) assertTrue(message.contains(fragment), message);
+    }
+}

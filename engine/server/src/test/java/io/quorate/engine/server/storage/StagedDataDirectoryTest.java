@@ -1,0 +1,104 @@
+package io.quorate.engine.server.storage;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.common.DurableFiles;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.server.LiveMember;
+import io.quorate.engine.server.StartException;
+import io.quorate.engine.server.config.ServerConfig;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+
+/** Which targets an offline command accepts, and what it may delete there. */
+class StagedDataDirectoryTest {
+    @TempDir Path directory;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"wal", "data/wal", "data/member/log"})
+    void repeatedCommandReplacesLeftoversOfKilledCommand(String walName) throws IOException {
+        Path wal = directory.resolve(walName);
+        Files.createDirectories(data().resolve("lost+found"));
+        DataDirectory first;
+        try (var target = StagedDataDirectory.claim(data(), Optional.of(wal))) {
+            first = target.begin();
+        }
+        // Unlike a failure, a kill frees nothing.
+        Files.createFile(Files.createDirectories(first.log()).resolve("stale"));
+        Files.createFile(Files.createDirectories(first.state()).resolve("stale"));
+        try (var target = StagedDataDirectory.claim(data(), Optional.of(wal))) {
+            DataDirectory second = target.begin();
+            Files.createFile(second.log().resolve("new"));
+            Files.createFile(second.state().resolve("new"));
+            target.commit();
+        }
+        assertFalse(StagedDataDirectory.isIncomplete(data()));
+        assertEquals(Set.of("new"), DataDirectory.names(wal));
+        assertEquals(Set.of("new"), DataDirectory.names(ServerConfig.stateDir(data())));
+    }
+
+    @Test
+    void walDirectoryThatWasReusedMeanwhileIsNotDeleted() throws IOException {
+        Path wal = directory.resolve("wal");
+        try (var target = StagedDataDirectory.claim(data(), Optional.of(wal))) {
+            target.begin();
+        }
+        DurableFiles.deleteTree(wal);
+        Path otherMemberFile =
+                Files.createFile(Files.createDirectory(wal).resolve("of-another-member"));
+        assertTrue(rejection(Optional.of(wal)).contains(wal + " is not empty"));
+        assertTrue(Files.exists(otherMemberFile));
+    }
+
+    @Test
+    void secondCommandIsRejectedWhileTheFirstRuns() throws IOException {
+        try (var target = StagedDataDirectory.claim(data(), Optional.empty())) {
+            Path file = Files.createFile(target.begin().state().resolve("file"));
+            assertTrue(rejection(Optional.empty()).contains("another command is writing"));
+            assertTrue(Files.exists(file));
+        }
+    }
+
+    @Test
+    void walDirectoryThatContainsTheDataDirectoryIsRejected() {
+        assertTrue(rejection(Optional.of(directory)).contains("is or contains the data directory"));
+        assertFalse(Files.exists(data()));
+    }
+
+    @Test
+    void memberStartsEmptyOnlyAfterTheStagingDirectoryIsRemoved() throws Exception {
+        try (var target = StagedDataDirectory.claim(data(), Optional.empty())) {
+            target.begin();
+        }
+        Path staging = data().resolve(StagedDataDirectory.STAGING);
+        String message =
+                assertThrows(StartException.class, () -> new LiveMember(data(), "file").close())
+                        .getMessage();
+        assertTrue(message.contains("remove " + staging), message);
+        DurableFiles.deleteTree(staging);
+        new LiveMember(data(), "file").close();
+    }
+
+    private Path data() {
+        return directory.resolve("data");
+    }
+
+    private String rejection(Optional<Path> walDir) {
+        return assertThrows(
+                        ConfigException.class,
+                        () -> StagedDataDirectory.claim(data(), walDir).close())
+                .getMessage();
+    }
+}

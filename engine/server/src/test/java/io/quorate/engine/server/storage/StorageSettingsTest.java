@@ -1,0 +1,129 @@
+package io.quorate.engine.server.storage;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.spi.plugin.Settings;
+import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.NioFileIo;
+import io.quorate.spi.storage.StorageEnv;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.StorageProvider.Part;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.regex.Pattern;
+
+/** What the documentation says of the settings of our storage plugins is what the code does. */
+class StorageSettingsTest {
+    private static final Path ROOT =
+            Path.of(System.getProperty("user.dir"), "..", "..").normalize();
+
+    /** A row of a table: key, default, range. */
+    private static final Pattern ROW =
+            Pattern.compile(
+                    "^\\| `([a-z.-]+)` \\| `([^`]+)` \\| ([^|]+) \\| [^|]+ \\|$",
+                    Pattern.MULTILINE);
+
+    @TempDir private Path directory;
+
+    @Test
+    void configurationPageListsEverySettingWithDefaultAndRange() throws IOException {
+        Map<String, String> declared = new TreeMap<>();
+        for (PluginRegistry.StoragePlugin plugin :
+                PluginRegistry.load(Optional.empty()).storagePlugins()) {
+            for (Part part : plugin.provider().parts()) {
+                declared.putAll(
+                        settings(plugin.provider(), part, plugin.name() + "." + name(part) + "."));
+            }
+        }
+        String page = Files.readString(ROOT.resolve("docs/reference/configuration.md"));
+        String section = between(page, "## Storage settings", "\n## ");
+        assertEquals(declared, rows(section));
+    }
+
+    @Test
+    void readmeOfEachPluginListsItsSettingsWithDefaultAndRange() throws IOException {
+        for (PluginRegistry.StoragePlugin plugin :
+                PluginRegistry.load(Optional.empty()).storagePlugins()) {
+            Path readme = ROOT.resolve("backends").resolve(plugin.name()).resolve("README.md");
+            String text = Files.readString(readme);
+            for (Part part : plugin.provider().parts()) {
+                Map<String, String> declared = settings(plugin.provider(), part, "");
+                String section =
+                        declared.isEmpty()
+                                ? ""
+                                : between(text, "## Settings of the " + name(part), "\n## ");
+                assertEquals(declared, rows(section), readme + ", " + part);
+            }
+        }
+    }
+
+    /** What a plugin asks for when one half is opened: default and range by key. */
+    private Map<String, String> settings(StorageProvider provider, Part part, String prefix)
+            throws IOException {
+        Settings settings = new Settings(provider.name(), Map.of());
+        StorageEnv env = new Env(Files.createTempDirectory(directory, "half"), settings);
+        switch (part) {
+            case LOG -> provider.openLog(env).close();
+            case STATE -> provider.openState(env).close();
+        }
+        Map<String, String> result = new TreeMap<>();
+        for (Settings.Definition known : settings.definitions()) {
+            result.put(prefix + known.key(), known.defaultValue() + ", " + known.range());
+        }
+        return result;
+    }
+
+    private static Map<String, String> rows(String section) {
+        Map<String, String> rows = new TreeMap<>();
+        ROW.matcher(section)
+                .results()
+                .forEach(row ->
+                        rows.put(
+                                row.group(1),
+                                row.group(2) + ", " + row.group(3).replace(" – ", " to ")));
+        return rows;
+    }
+
+    private static String between(String text, String heading, String end) {
+        int from = text.indexOf(heading);
+        if (from < 0) throw new AssertionError("no \"" + heading + "\"");
+        int to = text.indexOf(end, from + heading.length());
+        return text.substring(from, to < 0 ? text.length() : to);
+    }
+
+    private static String name(Part part) {
+        return part.name().toLowerCase(Locale.ROOT);
+    }
+
+    private record Env(Path directory, Settings settings) implements StorageEnv {
+        @Override
+        public FileIo io() {
+            return new NioFileIo();
+        }
+
+        @Override
+        public Executor background() {
+            return Runnable::run;
+        }
+
+        @Override
+        public void reportFailure(StorageException failure) {
+            throw failure;
+        }
+
+        @Override
+        public void observe(Timing timing, long nanos) {}
+    }
+}

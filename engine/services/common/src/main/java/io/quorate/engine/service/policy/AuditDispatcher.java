@@ -1,0 +1,133 @@
+package io.quorate.engine.service.policy;
+
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.api.metrics.Counter;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.spi.audit.AuditListener;
+import io.quorate.spi.audit.AuditRecord;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Brings the records of calls to one listener, in a thread of its own. */
+final class AuditDispatcher implements AutoCloseable {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.policy");
+
+    static final int MAX_QUEUED_RECORDS = 65_536;
+    static final long MAX_QUEUED_CHARS = 16 << 20;
+    static final int MAX_BATCH_SIZE = 1_000;
+    private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
+
+    /** Behind the last record. */
+    private static final AuditRecord END =
+            new AuditRecord(Instant.EPOCH, "", "", "", "", List.of(), 0, 0, "", "");
+
+    private final String name;
+    private final AuditListener listener;
+    private final BlockingQueue<AuditRecord> queue = new LinkedBlockingQueue<>(MAX_QUEUED_RECORDS);
+    private final AtomicLong queuedChars = new AtomicLong();
+    private final AtomicLong dropped = new AtomicLong();
+    private final Counter droppedTotal;
+    private final Thread thread;
+
+    /** Of the last batch; touched by the thread alone. */
+    private boolean lastBatchFailed;
+
+    AuditDispatcher(String name, AuditListener listener, MetricRegistry metrics) {
+        this.name = name;
+        this.listener = listener;
+        this.droppedTotal =
+                metrics.counter(
+                        "quorate_audit_left_out_total",
+                        "The total number of calls that an audit listener was not told of.",
+                        "listener",
+                        name);
+        this.thread = Thread.ofPlatform().daemon().name("audit-" + name).start(this::run);
+    }
+
+    /** Never waits. */
+    void add(AuditRecord record) {
+        long chars = chars(record);
+        if (queuedChars.addAndGet(chars) <= MAX_QUEUED_CHARS && queue.offer(record)) return;
+        queuedChars.addAndGet(-chars);
+        recordDropped(1);
+    }
+
+    /** The length of those texts that a client can make long. */
+    private static long chars(AuditRecord record) {
+        long chars = record.method().length() + record.error().length();
+        for (AuditRecord.Target target : record.targets()) {
+            chars += target.name().length() + target.rangeEnd().length();
+        }
+        return chars;
+    }
+
+    private void recordDropped(long count) {
+        dropped.addAndGet(count);
+        droppedTotal.add(count);
+    }
+
+    private void run() {
+        try {
+            boolean ended = false;
+            while (!ended) {
+                List<AuditRecord> batch = new ArrayList<>();
+                batch.add(queue.take());
+                queue.drainTo(batch, MAX_BATCH_SIZE - 1);
+                // Calls that are cut by the stop may end behind it.
+                ended = batch.removeIf(record -> record == END);
+                queuedChars.addAndGet(-batch.stream().mapToLong(AuditDispatcher::chars).sum());
+                if (!batch.isEmpty()) deliver(batch);
+            }
+            listener.close();
+        } catch (Throwable e) {
+            LOG.log(
+                    WARNING,
+                    "an audit listener did not close well",
+                    LogFields.of("listener", name, "error", e.toString()));
+        }
+    }
+
+    /** Whatever a listener throws is its own affair: the next batch may fare better. */
+    private void deliver(List<AuditRecord> batch) {
+        long droppedBefore = dropped.getAndSet(0);
+        try {
+            listener.record(batch, droppedBefore);
+            lastBatchFailed = false;
+        } catch (Throwable e) {
+            dropped.addAndGet(droppedBefore);
+            recordDropped(batch.size());
+            if (!lastBatchFailed) {
+                LOG.log(
+                        WARNING,
+                        "calls are missing in the audit log",
+                        LogFields.of("listener", name, "error", e.toString()));
+            }
+            lastBatchFailed = true;
+        }
+    }
+
+    @Override
+    public void close() {
+        try {
+            boolean drained =
+                    queue.offer(END, CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                            && thread.join(Duration.ofMillis(CLOSE_TIMEOUT_MILLIS));
+            if (drained) return;
+            LOG.log(
+                    WARNING,
+                    "an audit listener is too slow; it was not told all",
+                    LogFields.of("listener", name, "calls", queue.size()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

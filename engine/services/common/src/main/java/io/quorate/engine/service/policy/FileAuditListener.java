@@ -1,0 +1,79 @@
+package io.quorate.engine.service.policy;
+
+import io.quorate.api.common.JsonWriter;
+import io.quorate.api.common.RotatingFile;
+import io.quorate.spi.audit.AuditListener;
+import io.quorate.spi.audit.AuditRecord;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+
+/**
+ * The audit log as a file: a line of JSON for each call. It is written, not forced: a call that
+ * ended is in the page cache a moment later.
+ */
+public final class FileAuditListener implements AuditListener {
+    private final RotatingFile file;
+    private final InstantSource clock;
+
+    /** Whether a failure may have left a part of a line at the end. */
+    private boolean partialLine;
+
+    /**
+     * Opens the file, or begins it; lines are appended.
+     *
+     * @throws IOException when it cannot be written
+     */
+    public FileAuditListener(Path path, RotatingFile.RotationConfig rules, InstantSource clock)
+            throws IOException {
+        this.clock = clock;
+        this.file =
+                new RotatingFile(
+                        path,
+                        rules,
+                        clock,
+                        task -> Thread.ofPlatform().daemon().name("tidy-audit").start(task));
+    }
+
+    @Override
+    public void record(List<AuditRecord> records, long dropped) throws IOException {
+        ByteArrayOutputStream lines = new ByteArrayOutputStream(records.size() * 256);
+        if (partialLine) lines.write('\n');
+        if (dropped > 0) appendLine(lines, gapRecord(dropped));
+        for (AuditRecord record : records) appendLine(lines, record.toJson());
+        partialLine = true;
+        file.write(lines.toByteArray());
+        partialLine = false;
+    }
+
+    /** A gap is told where it is. */
+    private String gapRecord(long dropped) {
+        return JsonWriter.plain()
+                .beginObject()
+                .name("time")
+                .value(clock.instant().toString())
+                .name("left_out")
+                .value(dropped)
+                .endObject()
+                .toString();
+    }
+
+    private static void appendLine(ByteArrayOutputStream lines, String line) {
+        lines.writeBytes(line.getBytes(StandardCharsets.UTF_8));
+        lines.write('\n');
+    }
+
+    @Override
+    public void close() {
+        try {
+            file.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,26 @@
+package io.quorate.engine.service.policy;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.quorate.fuzz.FuzzTarget;
+
+import java.util.List;
+
+/** Fuzz target for rate limits, and through them for the numbers and sizes of plugin settings. */
+class RequestLimitFuzzTest {
+    @FuzzTarget(rejects = IllegalArgumentException.class, maxLength = 256)
+    void limit(byte[] input) {
+        RequestLimit limit = RequestLimit.parse(new String(input, UTF_8));
+        assertTrue(
+                limit.requestsPerSecond() >= 0
+                        && limit.bytesPerSecond() >= 0
+                        && limit.maxConcurrent() >= 0);
+        assertTrue(limit.requestsPerSecond() + limit.bytesPerSecond() + limit.maxConcurrent() > 0);
+    }
+
+    static List<String> limitSeeds() {
+        return List.of("prefix:/a%20b/ calls=100 bytes=4MiB open=10", "all calls=1");
+    }
+}

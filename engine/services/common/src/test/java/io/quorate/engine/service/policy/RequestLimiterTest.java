@@ -1,0 +1,179 @@
+package io.quorate.engine.service.policy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.service.policy.RequestLimiter.Permit;
+import io.quorate.engine.service.policy.RequestLimiter.RequestInfo;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+
+/** Calls and their limits, by a clock that goes on only when a call waits or the test says so. */
+class RequestLimiterTest {
+    private static final long SECOND = 1_000_000_000;
+
+    private final MetricRegistry metrics = new MetricRegistry();
+    private long now = -SECOND;
+    private long waited;
+
+    private RequestLimiter limits(String... texts) {
+        return new RequestLimiter(
+                Stream.of(texts).map(RequestLimit::parse).toList(),
+                metrics,
+                Duration.ofMillis(500),
+                () -> now,
+                nanos -> {
+                    waited += nanos;
+                    now += nanos;
+                });
+    }
+
+    /** Users whose names begin with "job" have the role "batch". */
+    private record FakeRequest(String user, String key, long bytes) implements RequestInfo {
+        @Override
+        public boolean hasRole(String role) {
+            return role.equals("batch") && user.startsWith("job");
+        }
+
+        @Override
+        public boolean touchesPrefix(byte[] prefix) {
+            return key.startsWith(new String(prefix, StandardCharsets.UTF_8));
+        }
+    }
+
+    private static RequestInfo request(String user, String key, long bytes) {
+        return new FakeRequest(user, key, bytes);
+    }
+
+    /** Makes calls one after another, and tells how many were let through. */
+    private static int countAdmitted(RequestLimiter limits, int count, RequestInfo request) {
+        int admitted = 0;
+        for (int i = 0; i < count; i++) {
+            Optional<Permit> permit = limits.acquire(request);
+            permit.ifPresent(Permit::close);
+            if (permit.isPresent()) admitted++;
+        }
+        return admitted;
+    }
+
+    @Test
+    void requestsAreDelayedToConfiguredRate() {
+        RequestLimiter limits = limits("user:alice calls=100");
+        assertEquals(1000, countAdmitted(limits, 1000, request("alice", "a", 1)));
+        // A tenth of a second's calls came at once, the others one by one.
+        assertEquals(10, waited / (double) SECOND, 0.2);
+    }
+
+    @Test
+    void noisyUserIsRejectedWithoutAffectingOthers() throws IOException {
+        int admitted = 0;
+        // A thousand calls a second from many threads: none of them stops the clock by waiting.
+        RequestLimiter limiter =
+                new RequestLimiter(
+                        List.of(RequestLimit.parse("user:noisy calls=100")),
+                        metrics,
+                        Duration.ofMillis(500),
+                        () -> now,
+                        nanos -> waited += nanos);
+        for (int i = 0; i < 10_000; i++) {
+            admitted += countAdmitted(limiter, 1, request("noisy", "a", 1));
+            now += SECOND / 1000;
+        }
+        assertEquals(1000, admitted, 70);
+        waited = 0;
+        assertEquals(500, countAdmitted(limiter, 500, request("quiet", "a", 1)));
+        assertEquals(0, waited);
+        StringBuilder exposition = new StringBuilder();
+        metrics.writeText(exposition);
+        String sample =
+                "quorate_limited_calls_refused_total{limit=\"user:noisy\"} " + (10_000 - admitted);
+        assertTrue(exposition.toString().contains(sample), exposition.toString());
+    }
+
+    @Test
+    void largeResponseDelaysLaterRequests() {
+        RequestLimiter limits = limits("prefix:/big/ bytes=1000");
+        Permit permit = limits.acquire(request("", "/big/1", 100)).orElseThrow();
+        permit.recordResponse(1300);
+        permit.close();
+        assertTrue(limits.acquire(request("", "/big/2", 1)).isEmpty(), "1.3 s are too long");
+        assertTrue(limits.acquire(request("", "/small", 1)).isPresent());
+        now += SECOND;
+        assertTrue(limits.acquire(request("", "/big/2", 1)).isPresent());
+        assertEquals(0.3, waited / (double) SECOND, 0.001);
+    }
+
+    @Test
+    void concurrencySlotIsHeldUntilPermitIsClosed() {
+        RequestLimiter limits =
+                new RequestLimiter(
+                        List.of(RequestLimit.parse("role:batch open=2")),
+                        metrics,
+                        Duration.ZERO,
+                        () -> now,
+                        nanos -> {});
+        Permit first = limits.acquire(request("job1", "a", 1)).orElseThrow();
+        limits.acquire(request("job2", "a", 1)).orElseThrow();
+        assertTrue(limits.acquire(request("job3", "a", 1)).isEmpty());
+        assertTrue(limits.acquire(request("alice", "a", 1)).isPresent());
+        first.close();
+        first.close();
+        assertTrue(limits.acquire(request("job3", "a", 1)).isPresent());
+        assertTrue(limits.acquire(request("job3", "a", 1)).isEmpty(), "one was ended twice");
+    }
+
+    @Test
+    void wildcardLimitIsPerUserAndSkipsNamedUsers() {
+        RequestLimiter limits = limits("user:* calls=10", "user:root calls=1000");
+        countAdmitted(limits, 11, request("a", "a", 1));
+        assertTrue(waited > 0);
+        waited = 0;
+        assertEquals(1, countAdmitted(limits, 1, request("b", "a", 1)));
+        assertEquals(90, countAdmitted(limits, 90, request("root", "a", 1)));
+        assertEquals(50, countAdmitted(limits, 50, request("", "a", 1)));
+        assertEquals(0, waited);
+    }
+
+    /** What a narrow limit refuses has taken nothing from the wider ones. */
+    @Test
+    void rejectedRequestDoesNotConsumeWiderLimit() {
+        RequestLimiter limits = limits("all calls=1000", "user:a bytes=10");
+        Permit permit = limits.acquire(request("a", "a", 100)).orElseThrow();
+        permit.close();
+        assertFalse(limits.acquire(request("a", "a", 1)).isPresent());
+        assertEquals(100, countAdmitted(limits, 100, request("b", "a", 1)));
+        assertEquals(0, waited, "a tenth of a second's calls, less the one that came before");
+    }
+
+    @Test
+    void delayedRequestDoesNotHoldSharedSlot() {
+        List<Integer> admittedMeanwhile = new ArrayList<>();
+        AtomicReference<RequestLimiter> limits = new AtomicReference<>();
+        limits.set(
+                new RequestLimiter(
+                        List.of(
+                                RequestLimit.parse("all open=1"),
+                                RequestLimit.parse("user:noisy calls=4")),
+                        metrics,
+                        Duration.ofMillis(500),
+                        () -> now,
+                        nanos ->
+                                admittedMeanwhile.add(
+                                        countAdmitted(limits.get(), 1, request("quiet", "a", 1)))));
+
+        assertEquals(2, countAdmitted(limits.get(), 2, request("noisy", "a", 1)));
+
+        assertEquals(List.of(1), admittedMeanwhile);
+    }
+}

@@ -1,0 +1,116 @@
+package io.quorate.engine.service.console;
+
+import io.quorate.api.http.HeaderFields;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.HttpRequest;
+import io.quorate.api.http.HttpRequestListener;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.engine.service.console.keys.BusyPrefixesQuery;
+import io.quorate.engine.service.console.keys.ChildrenQuery;
+import io.quorate.engine.service.console.keys.KeyHistoryQuery;
+import io.quorate.engine.service.console.keys.LargePrefixesQuery;
+import io.quorate.engine.service.console.keys.LeasesQuery;
+import io.quorate.engine.service.console.keys.LockQueuesQuery;
+import io.quorate.engine.service.console.keys.SearchQuery;
+import io.quorate.engine.service.console.query.ConsoleException;
+import io.quorate.engine.service.console.query.QueryHandler;
+import io.quorate.engine.service.console.status.AccountQueries;
+import io.quorate.engine.service.console.status.ClusterStatusCollector;
+import io.quorate.engine.service.console.status.MetricsQuery;
+import io.quorate.engine.service.console.status.SupportBundleQuery;
+import io.quorate.engine.service.extension.ExtensionHost;
+import io.quorate.engine.service.extension.ServerInfo;
+import io.quorate.engine.state.StateMachine;
+
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Sends a request on its way: to a file, to a question, or to the v3 API. The console has no way of
+ * its own to change something, so every change is checked, limited and audited as any client's.
+ * Thread-safe.
+ */
+final class ConsoleRouter {
+    private static final String QUERY_PATH = "/ask/";
+
+    /** The calls that the pages make. The console is no gateway for the others. */
+    private static final Set<String> ALLOWED_V3_PATHS =
+            Set.of(
+                    "/v3/auth/authenticate",
+                    "/v3/cluster/member/add",
+                    "/v3/kv/compaction",
+                    "/v3/kv/range",
+                    "/v3/kv/txn",
+                    "/v3/maintenance/defragment",
+                    "/v3/maintenance/snapshot",
+                    "/v3/maintenance/transfer-leadership",
+                    "/v3/watch");
+
+    private static final HeaderFields NO_STORE = HeaderFields.of("Cache-Control", "no-store");
+
+    private final StaticAssets assets = new StaticAssets();
+    private final SameOriginGuard originGuard;
+    private final HttpHandler v3;
+    private final Map<String, QueryHandler> handlers;
+    private final QueryDispatcher dispatcher;
+
+    ConsoleRouter(ExtensionHost host) {
+        ServerInfo serverInfo = host.serverInfo().get();
+        InstantSource clock = InstantSource.system();
+        this.originGuard = new SameOriginGuard(serverInfo.hostNames());
+        this.v3 = host.v3Gateway().get();
+        this.handlers = handlers(host, serverInfo, clock);
+        this.dispatcher = new QueryDispatcher(host, clock);
+    }
+
+    private static Map<String, QueryHandler> handlers(
+            ExtensionHost host, ServerInfo serverInfo, InstantSource clock) {
+        StateMachine state = host.node().state();
+        var cluster = new ClusterStatusCollector(host.node(), serverInfo, clock);
+        var metrics = new MetricsQuery(host.metrics());
+        return Map.ofEntries(
+                Map.entry("session", AccountQueries::session),
+                Map.entry("accounts", AccountQueries::list),
+                Map.entry("may", AccountQueries::keyAccess),
+                Map.entry("cluster", context -> cluster.collect()),
+                Map.entry("load", context -> metrics.chartMetrics()),
+                Map.entry("children", new ChildrenQuery(state)),
+                Map.entry("search", new SearchQuery(state)),
+                Map.entry("history", new KeyHistoryQuery(state)),
+                Map.entry("large", new LargePrefixesQuery(state)),
+                Map.entry("busy", new BusyPrefixesQuery(state)),
+                Map.entry("leases", new LeasesQuery(host.node())),
+                Map.entry("queues", new LockQueuesQuery(state)),
+                Map.entry("support", new SupportBundleQuery(serverInfo, cluster, metrics, clock)));
+    }
+
+    HttpRequestListener open(HttpRequest request, HttpResponseWriter reply) {
+        reply.addHeaders(SameOriginGuard.SECURITY_HEADERS);
+        String path = request.path().substring(ConsoleExtension.PATH.length());
+        try {
+            originGuard.requireKnownHost(request);
+            if (request.method().equals("GET")) return assets.open(path, request, reply);
+            originGuard.requireSameOrigin(request);
+            reply.addHeaders(NO_STORE);
+            if (ALLOWED_V3_PATHS.contains(path)) {
+                return v3.open(toGatewayRequest(request, path), reply);
+            }
+            QueryHandler handler =
+                    path.startsWith(QUERY_PATH)
+                            ? handlers.get(path.substring(QUERY_PATH.length()))
+                            : null;
+            if (handler == null) throw ConsoleException.notFound();
+            return new QueryCall(dispatcher, handler, request, reply);
+        } catch (ConsoleException rejection) {
+            return HttpRequestListener.discardingBody(() -> rejection.sendTo(reply));
+        }
+    }
+
+    private static HttpRequest toGatewayRequest(HttpRequest request, String path) {
+        String token = request.header("authorization");
+        List<String> headers = token.isEmpty() ? List.of() : List.of("authorization", token);
+        return new HttpRequest("POST", path, headers, request.attributes());
+    }
+}

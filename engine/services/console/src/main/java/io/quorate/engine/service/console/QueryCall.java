@@ -1,0 +1,80 @@
+package io.quorate.engine.service.console;
+
+import io.quorate.api.http.HttpRequest;
+import io.quorate.api.http.HttpRequestListener;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.ResponseHead;
+import io.quorate.engine.service.console.query.ConsoleException;
+import io.quorate.engine.service.console.query.JsonEncoder;
+import io.quorate.engine.service.console.query.QueryArguments;
+import io.quorate.engine.service.console.query.QueryHandler;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * The request of a question. It is answered in a thread of its own, so that the connection goes on
+ * reading and notices when the page has given it up.
+ */
+final class QueryCall implements HttpRequestListener {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.console");
+    private static final int MAX_BODY_BYTES = 256 << 10;
+    private static final ResponseHead OK = new ResponseHead(200, JsonEncoder.CONTENT_TYPE);
+
+    private final QueryDispatcher dispatcher;
+    private final QueryHandler handler;
+    private final HttpRequest request;
+    private final HttpResponseWriter reply;
+    private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+
+    /** A flag and no interrupt, which would close the files of the store. */
+    private volatile boolean cancelled;
+
+    QueryCall(
+            QueryDispatcher dispatcher,
+            QueryHandler handler,
+            HttpRequest request,
+            HttpResponseWriter reply) {
+        this.dispatcher = dispatcher;
+        this.handler = handler;
+        this.request = request;
+        this.reply = reply;
+    }
+
+    @Override
+    public void onBody(byte[] bytes, int offset, int length) {
+        body.write(bytes, offset, Math.min(length, MAX_BODY_BYTES + 1 - body.size()));
+    }
+
+    @Override
+    public void onRequestEnd() {
+        Thread.ofVirtual().name("console").start(this::respond);
+    }
+
+    private void respond() {
+        try {
+            if (body.size() > MAX_BODY_BYTES) {
+                throw new ConsoleException(
+                        400, "the question is too long; use etcdctl for such keys");
+            }
+            QueryArguments arguments = QueryArguments.parse(body.toString(StandardCharsets.UTF_8));
+            reply.send(OK, dispatcher.dispatch(handler, request, arguments, () -> cancelled));
+        } catch (ConsoleException rejection) {
+            rejection.sendTo(reply);
+        } catch (RuntimeException e) {
+            LOG.log(System.Logger.Level.WARNING, "the console failed to answer", e);
+            new ConsoleException(500, "the member failed to answer; its log says why")
+                    .sendTo(reply);
+        }
+    }
+
+    @Override
+    public void onWritable() {
+        // An answer is sent in one piece.
+    }
+
+    @Override
+    public void onCancel() {
+        cancelled = true;
+    }
+}

@@ -1,0 +1,160 @@
+package io.quorate.engine.service.console;
+
+import io.grpc.Grpc;
+import io.quorate.api.http.ConnectionAttributes;
+import io.quorate.api.http.HttpRequest;
+import io.quorate.engine.service.console.query.ConsoleException;
+import io.quorate.engine.service.console.query.ConsoleUser;
+import io.quorate.engine.service.console.query.JsonEncoder;
+import io.quorate.engine.service.console.query.QueryArguments;
+import io.quorate.engine.service.console.query.QueryBudget;
+import io.quorate.engine.service.console.query.QueryContext;
+import io.quorate.engine.service.console.query.QueryHandler;
+import io.quorate.engine.service.console.query.QueryThrottle;
+import io.quorate.engine.service.extension.ExtensionHost;
+import io.quorate.engine.service.policy.AuditTargets;
+import io.quorate.engine.service.policy.AuditTrail;
+import io.quorate.engine.service.policy.ClientInfo;
+import io.quorate.engine.service.policy.RequestLimiter;
+import io.quorate.engine.state.auth.AuthState;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.KeySpan;
+import io.quorate.spi.audit.AuditRecord;
+
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/** What holds for every question: it has a user, it is limited, and it is audited. Thread-safe. */
+final class QueryDispatcher {
+    private final ExtensionHost host;
+    private final InstantSource clock;
+    private final QueryThrottle throttle =
+            new QueryThrottle(System::nanoTime, LockSupport::parkNanos);
+
+    QueryDispatcher(ExtensionHost host, InstantSource clock) {
+        this.host = host;
+        this.clock = clock;
+    }
+
+    /**
+     * @param cancelled whether the page has given the question up
+     * @return JSON
+     * @throws ConsoleException for all that is no fault of the member
+     */
+    byte[] dispatch(
+            QueryHandler handler,
+            HttpRequest request,
+            QueryArguments arguments,
+            BooleanSupplier cancelled) {
+        Caller caller = Caller.ANONYMOUS;
+        try (QueryBudget budget = new QueryBudget(throttle, cancelled)) {
+            caller = authenticate(request);
+            AuthState auth = auth();
+            auth.requireUser(caller);
+            auth.requireCurrentRevision(caller);
+            byte[] response =
+                    executeWithLimits(
+                            handler,
+                            new QueryContext(arguments, new ConsoleUser(caller, auth), budget));
+            // The user may have lost a right meanwhile, or auth may have been switched on.
+            if (auth().enabled() && (!auth.enabled() || auth().revision() != auth.revision())) {
+                throw new ConsoleException(409, "users or roles have just changed; ask again");
+            }
+            audit(request, arguments, caller, 200, "");
+            return response;
+        } catch (RuntimeException e) {
+            ConsoleException rejection =
+                    switch (e instanceof CompletionException ? e.getCause() : e) {
+                        case ConsoleException rejected -> rejected;
+                        case EtcdException etcd -> ConsoleException.of(etcd.error());
+                        default -> throw e;
+                    };
+            audit(request, arguments, caller, rejection.status, rejection.getMessage());
+            throw rejection;
+        }
+    }
+
+    private AuthState auth() {
+        return host.node().state().auth();
+    }
+
+    /** A certificate names no user here: a browser shows it whichever page is calling. */
+    private Caller authenticate(HttpRequest request) {
+        String token = request.header("authorization");
+        if (!auth().enabled() || token.isEmpty()) return Caller.ANONYMOUS;
+        return host.node().authentication().caller(token).join();
+    }
+
+    private byte[] executeWithLimits(QueryHandler handler, QueryContext context) {
+        Optional<RequestLimiter> limits = host.policies().limits();
+        if (limits.isEmpty()) return JsonEncoder.encode(handler.execute(context));
+        var request = new LimitedQuery(context.viewer(), context.arguments());
+        try (var permit =
+                limits.get().acquire(request).orElseThrow(EtcdError.TOO_MANY_REQUESTS::exception)) {
+            byte[] response = JsonEncoder.encode(handler.execute(context));
+            permit.recordResponse(response.length);
+            return response;
+        }
+    }
+
+    /** What was searched for is left out: it may be a part of a value. */
+    private void audit(
+            HttpRequest request,
+            QueryArguments arguments,
+            Caller caller,
+            int status,
+            String error) {
+        Optional<AuditTrail> trail = host.policies().audit();
+        if (trail.isEmpty() || !trail.get().shouldAudit(false, status == 401 || status == 403)) {
+            return;
+        }
+        AuditTargets targets = new AuditTargets();
+        if (arguments.key().length > 0) targets.key(arguments.key());
+        ClientInfo client =
+                ClientInfo.of(
+                        request.attributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+                        request.attributes().get(ConnectionAttributes.CERTIFICATES));
+        var record =
+                new AuditRecord(
+                        clock.instant().truncatedTo(ChronoUnit.MILLIS),
+                        caller.user(),
+                        client.certificate(),
+                        client.address(),
+                        "POST " + request.path(),
+                        targets.list(),
+                        targets.omitted(),
+                        0,
+                        Integer.toString(status),
+                        error);
+        trail.get().add(record);
+    }
+
+    private record LimitedQuery(ConsoleUser viewer, QueryArguments arguments)
+            implements RequestLimiter.RequestInfo {
+        @Override
+        public String user() {
+            return viewer.caller().user();
+        }
+
+        @Override
+        public boolean hasRole(String role) {
+            return viewer.auth().hasRole(user(), role);
+        }
+
+        @Override
+        public boolean touchesPrefix(byte[] prefix) {
+            return KeySpan.prefix(prefix).contains(arguments.key());
+        }
+
+        @Override
+        public long bytes() {
+            return arguments.key().length;
+        }
+    }
+}

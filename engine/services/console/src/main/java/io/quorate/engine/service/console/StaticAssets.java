@@ -1,0 +1,84 @@
+package io.quorate.engine.service.console;
+
+import io.quorate.api.http.HeaderFields;
+import io.quorate.api.http.HttpRequest;
+import io.quorate.api.http.HttpRequestListener;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.ResponseHead;
+import io.quorate.engine.service.console.query.ConsoleException;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.GZIPOutputStream;
+
+/** The files of the pages. Each is read and compressed when it is first asked for. Thread-safe. */
+final class StaticAssets {
+    private static final String RESOURCE_ROOT = "/console-pages";
+    private static final Pattern NAME = Pattern.compile("(?:/[a-z]+)?/\\w[\\w.]*\\.(\\w+)");
+    private static final Map<String, String> CONTENT_TYPES =
+            Map.of(
+                    "html", "text/html; charset=utf-8",
+                    "js", "text/javascript; charset=utf-8",
+                    "css", "text/css; charset=utf-8",
+                    "svg", "image/svg+xml");
+    private static final HeaderFields GZIP = HeaderFields.of("Content-Encoding", "gzip");
+
+    /** The location is relative, as all of the pages are: a proxy may put a path in front. */
+    private static final ResponseHead TRAILING_SLASH_REDIRECT =
+            new ResponseHead(307, HeaderFields.of("Location", "console/"));
+
+    private final Map<String, Asset> cache = new ConcurrentHashMap<>();
+
+    private record Asset(ResponseHead head, byte[] plain, byte[] compressed) {}
+
+    /**
+     * @param path what follows {@code /console}
+     * @throws ConsoleException for a file that is not there
+     */
+    HttpRequestListener open(String path, HttpRequest request, HttpResponseWriter reply) {
+        if (path.isEmpty()) {
+            return HttpRequestListener.discardingBody(
+                    () -> reply.send(TRAILING_SLASH_REDIRECT, new byte[0]));
+        }
+        Asset asset =
+                cache.computeIfAbsent(path.equals("/") ? "/index.html" : path, StaticAssets::load);
+        boolean gzip = request.header("accept-encoding").contains("gzip");
+        if (gzip) reply.addHeaders(GZIP);
+        return HttpRequestListener.discardingBody(
+                () -> reply.send(asset.head, gzip ? asset.compressed : asset.plain));
+    }
+
+    private static Asset load(String path) {
+        Matcher name = NAME.matcher(path);
+        if (!name.matches() || !CONTENT_TYPES.containsKey(name.group(1))) {
+            throw ConsoleException.notFound();
+        }
+        try (InputStream in = StaticAssets.class.getResourceAsStream(RESOURCE_ROOT + path)) {
+            if (in == null) throw ConsoleException.notFound();
+            byte[] plain = in.readAllBytes();
+            var compressed = new ByteArrayOutputStream();
+            try (OutputStream out = new GZIPOutputStream(compressed)) {
+                out.write(plain);
+            }
+            // All of it is small, and after an upgrade no old file must meet a new one.
+            var headers =
+                    HeaderFields.of(
+                            "Content-Type",
+                            CONTENT_TYPES.get(name.group(1)),
+                            "Cache-Control",
+                            "no-cache",
+                            "Vary",
+                            "Accept-Encoding");
+            return new Asset(new ResponseHead(200, headers), plain, compressed.toByteArray());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

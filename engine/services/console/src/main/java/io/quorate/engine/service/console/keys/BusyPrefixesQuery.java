@@ -1,0 +1,70 @@
+package io.quorate.engine.service.console.keys;
+
+import io.quorate.engine.service.console.query.QueryBudget;
+import io.quorate.engine.service.console.query.QueryContext;
+import io.quorate.engine.service.console.query.QueryHandler;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.model.KeySpan;
+import io.quorate.engine.state.schema.KeyRecords;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.ReadView;
+
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Which branches of a prefix the newest changes went to. The store keeps its rows in the order of
+ * their revisions, so they are read backwards, and nothing is counted while nobody asks.
+ */
+public record BusyPrefixesQuery(StateMachine state) implements QueryHandler {
+    private static final int MAX_CHANGES = 10_000;
+    private static final int MAX_ROWS = 100;
+
+    @Override
+    public PrefixStats execute(QueryContext context) {
+        Collection<PrefixStats.Entry> all = tally(context);
+        List<PrefixStats.Entry> busiest =
+                all.stream()
+                        .sorted(Comparator.comparingLong(PrefixStats.Entry::count).reversed())
+                        .limit(MAX_ROWS)
+                        .toList();
+        return new PrefixStats(busiest, all.stream().mapToLong(PrefixStats.Entry::count).sum());
+    }
+
+    private Collection<PrefixStats.Entry> tally(QueryContext context) {
+        byte[] prefix = context.arguments().key();
+        KeySpan span = KeySpan.prefix(prefix);
+        QueryBudget budget = context.budget();
+        Map<KeyTreeNode, PrefixStats.Entry> stats = new TreeMap<>(KeyTreeNode.ORDER);
+        // What a compaction has left is no record of what happened.
+        byte[] oldest = KeyRecords.revisionKey(state.compactRevision() + 1);
+        try (ReadView view = state.view();
+                Cursor cursor = view.cursor(Keyspaces.KEY, oldest, null, true)) {
+            for (int scanned = 0;
+                    scanned < MAX_CHANGES && budget.tryStep() && cursor.next();
+                    scanned++) {
+                var change = KeyRecords.decode(budget.countRead(cursor.value()));
+                if (!span.contains(change.key()) || !context.viewer().canRead(change.key())) {
+                    continue;
+                }
+                KeyTreeNode child = KeyTreeNode.childOf(change.key(), prefix);
+                if (!stats.containsKey(child)) budget.countResponse(child.key());
+                long bytes = change.key().length + change.value().length;
+                stats.merge(
+                        child,
+                        new PrefixStats.Entry(child.key(), child.folder(), 1, bytes, false),
+                        BusyPrefixesQuery::sum);
+            }
+        }
+        return stats.values();
+    }
+
+    private static PrefixStats.Entry sum(PrefixStats.Entry a, PrefixStats.Entry b) {
+        return new PrefixStats.Entry(
+                a.key(), a.folder(), a.count() + b.count(), a.bytes() + b.bytes(), false);
+    }
+}

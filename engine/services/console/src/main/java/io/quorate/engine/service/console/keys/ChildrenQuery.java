@@ -1,0 +1,48 @@
+package io.quorate.engine.service.console.keys;
+
+import io.quorate.engine.service.console.query.QueryContext;
+import io.quorate.engine.service.console.query.QueryHandler;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.model.KeySpan;
+import io.quorate.engine.state.mvcc.KeyScan;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A page of the tree. A folder is counted and stepped over by the index, so a row costs O(log n)
+ * whatever lies below it, and no value is read.
+ */
+public record ChildrenQuery(StateMachine state) implements QueryHandler {
+    static final int PAGE_SIZE = 100;
+
+    record Child(byte[] key, boolean folder, int keys) {}
+
+    /**
+     * @param next where the next page begins
+     */
+    record Page(List<Child> rows, Optional<byte[]> next) {}
+
+    @Override
+    public Page execute(QueryContext context) {
+        return VisibleKeys.read(state, context, keys -> page(keys, context));
+    }
+
+    static Page page(VisibleKeys keys, QueryContext context) {
+        byte[] prefix = context.arguments().key();
+        KeySpan remaining = context.arguments().remainingRange();
+        List<Child> rows = new ArrayList<>();
+        int offset = 0;
+        while (true) {
+            Optional<byte[]> next = keys.at(remaining, offset).map(KeyScan.Version::key);
+            if (next.isEmpty() || rows.size() == PAGE_SIZE || !context.budget().tryStep()) {
+                return new Page(rows, next);
+            }
+            KeyTreeNode child = KeyTreeNode.childOf(next.get(), prefix);
+            int count = keys.count(child.span().intersect(remaining).orElseThrow());
+            rows.add(new Child(context.budget().countResponse(child.key()), child.folder(), count));
+            offset += count;
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package io.quorate.engine.service.console.keys;
+
+import io.quorate.engine.service.console.query.QueryContext;
+import io.quorate.engine.service.console.query.QueryHandler;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.mvcc.KeyScan;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** The changes of a key, newest first and across its deletions. Pages get values by the v3 API. */
+public record KeyHistoryQuery(StateMachine state) implements QueryHandler {
+    static final int PAGE_SIZE = 50;
+
+    /**
+     * @param readAt a revision at which a range finds it; its own may be compacted
+     */
+    record Change(long revision, long readAt, boolean created, boolean deleted) {}
+
+    /**
+     * @param next the revision that the next page begins with
+     */
+    record Page(List<Change> rows, Optional<Long> next, long compacted, boolean writable) {}
+
+    @Override
+    public Page execute(QueryContext context) {
+        byte[] key = context.arguments().key();
+        if (!context.viewer().canRead(key)) throw EtcdError.PERMISSION_DENIED.exception();
+        return state.scan(scan -> page(scan, key, context));
+    }
+
+    private static Page page(KeyScan scan, byte[] key, QueryContext context) {
+        long from = context.arguments().number("from");
+        long newest = from > 0 ? from : Long.MAX_VALUE;
+        List<Change> rows = new ArrayList<>();
+        Optional<KeyScan.Version> next = scan.newest(key);
+        while (next.isPresent() && rows.size() < PAGE_SIZE && context.budget().tryStep()) {
+            KeyScan.Version version = next.get();
+            long revision = version.revision();
+            if (revision <= newest) {
+                long readAt = Math.max(revision, scan.compactRevision());
+                rows.add(
+                        new Change(
+                                revision,
+                                readAt,
+                                version.createRevision() == revision,
+                                version.isDeletion()));
+            }
+            next = version.older();
+        }
+        return new Page(
+                rows,
+                next.map(version -> Math.min(version.revision(), newest)),
+                scan.compactRevision(),
+                context.viewer().canWrite(key));
+    }
+}

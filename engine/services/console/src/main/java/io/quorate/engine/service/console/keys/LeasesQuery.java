@@ -1,0 +1,80 @@
+package io.quorate.engine.service.console.keys;
+
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.lease.LeaseTimeToLive;
+import io.quorate.engine.service.console.query.QueryBudget;
+import io.quorate.engine.service.console.query.QueryContext;
+import io.quorate.engine.service.console.query.QueryHandler;
+import io.quorate.engine.state.lease.Lease;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A page of leases with their clocks, which the leader is asked for. A user sees a lease if it may
+ * read all of its keys, as with etcd's API (LE-14); root alone sees those without keys.
+ */
+public record LeasesQuery(Node node) implements QueryHandler {
+    private static final int PAGE_SIZE = 25;
+    private static final int MAX_LISTED_KEYS = 3;
+
+    /**
+     * @param id in hex
+     * @param granted seconds
+     * @param left seconds
+     */
+    record Row(String id, long granted, long left, int keys, List<byte[]> firstKeys) {}
+
+    /**
+     * @param next the place in the list where the next page begins
+     */
+    record Page(List<Row> rows, Optional<Integer> next) {}
+
+    private record VisibleLease(long id, int keys, List<byte[]> firstKeys) {}
+
+    @Override
+    public Page execute(QueryContext context) {
+        QueryBudget budget = context.budget();
+        long[] ids =
+                budget.tryStep()
+                        ? node.state().leases().stream().mapToLong(Lease::id).sorted().toArray()
+                        : new long[0];
+        List<VisibleLease> visible = new ArrayList<>();
+        int position = Math.clamp(context.arguments().number("from"), 0, ids.length);
+        for (;
+                position < ids.length && visible.size() < PAGE_SIZE && budget.tryStep();
+                position++) {
+            List<byte[]> keys = node.state().leaseKeys(ids[position]);
+            if (!context.viewer().canSeeLease(keys)) continue;
+            visible.add(
+                    new VisibleLease(
+                            ids[position],
+                            keys.size(),
+                            keys.stream()
+                                    .limit(MAX_LISTED_KEYS)
+                                    .map(budget::countResponse)
+                                    .toList()));
+        }
+        budget.close();
+        var futures = visible.stream().map(this::fetchTtl).toList();
+        return new Page(
+                futures.stream().flatMap(row -> row.join().stream()).toList(),
+                Optional.of(position).filter(next -> next < ids.length));
+    }
+
+    /** The row is empty for a lease that has ended meanwhile. */
+    private CompletableFuture<Optional<Row>> fetchTtl(VisibleLease lease) {
+        return node.leaseTimeToLive(lease.id).thenApply(time -> time.map(ttl -> row(lease, ttl)));
+    }
+
+    private static Row row(VisibleLease lease, LeaseTimeToLive time) {
+        return new Row(
+                Long.toString(lease.id, 16),
+                time.grantedTtl(),
+                time.remainingTtl(),
+                lease.keys,
+                lease.firstKeys);
+    }
+}

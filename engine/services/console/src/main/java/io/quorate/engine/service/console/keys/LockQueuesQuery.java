@@ -1,0 +1,94 @@
+package io.quorate.engine.service.console.keys;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.engine.service.console.query.QueryBudget;
+import io.quorate.engine.service.console.query.QueryContext;
+import io.quorate.engine.service.console.query.QueryHandler;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.lease.Lease;
+import io.quorate.engine.state.model.KeySpan;
+import io.quorate.engine.state.mvcc.KeyScan;
+
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Locks and elections. Both are keys {@code NAME/LEASE}, whether the server or a client's library
+ * has made them, and the key that was created first holds. A queue is told only when all of it was
+ * seen, since a part of it could name the wrong holder.
+ */
+public record LockQueuesQuery(StateMachine state) implements QueryHandler {
+    private static final int MAX_QUEUES = 100;
+    private static final int MAX_LISTED_WAITERS = 10;
+    private static final int MAX_VALUE_BYTES = 100;
+
+    /**
+     * @param lease in hex
+     * @param value its first bytes; candidates of an election have one
+     */
+    record Waiter(byte[] key, String lease, long since, byte[] value) {}
+
+    /**
+     * @param first the holder, then those that are next
+     */
+    record Queue(byte[] key, int length, List<Waiter> first) {}
+
+    record QueueList(List<Queue> rows, boolean complete) {}
+
+    @Override
+    public QueueList execute(QueryContext context) {
+        return VisibleKeys.read(state, context, keys -> find(keys, context.budget()));
+    }
+
+    private QueueList find(VisibleKeys keys, QueryBudget budget) {
+        Map<byte[], Queue> queues = new TreeMap<>(Arrays::compareUnsigned);
+        for (Lease lease : budget.tryStep() ? state.leases() : List.<Lease>of()) {
+            String id = Long.toString(lease.id(), 16);
+            for (byte[] key : state.leaseKeys(lease.id())) {
+                if (queues.size() == MAX_QUEUES || !budget.tryStep()) {
+                    return new QueueList(List.copyOf(queues.values()), false);
+                }
+                if (!ByteStrings.of(key).endsWith("/" + id)) continue;
+                byte[] prefix = Arrays.copyOf(key, key.length - id.length());
+                if (queues.containsKey(prefix)) continue;
+                queue(prefix, keys, budget).ifPresent(queue -> queues.put(prefix, queue));
+            }
+        }
+        return new QueueList(List.copyOf(queues.values()), !budget.isExhausted());
+    }
+
+    private static Optional<Queue> queue(byte[] prefix, VisibleKeys keys, QueryBudget budget) {
+        KeySpan span = KeySpan.prefix(prefix);
+        if (!keys.viewer().canRead(span)) return Optional.empty();
+        var first =
+                new TreeSet<>(
+                        Comparator.comparingLong(KeyScan.Version::createRevision)
+                                .thenComparing(KeyScan.Version::key, Arrays::compareUnsigned));
+        int length = keys.count(span);
+        for (int position = 0; position < length; position++) {
+            if (!budget.tryStep()) return Optional.empty();
+            first.add(keys.at(span, position).orElseThrow());
+            if (first.size() > MAX_LISTED_WAITERS) first.removeLast();
+        }
+        if (first.isEmpty()) return Optional.empty();
+        return Optional.of(
+                new Queue(
+                        prefix,
+                        length,
+                        first.stream().map(version -> waiter(version, budget)).toList()));
+    }
+
+    private static Waiter waiter(KeyScan.Version version, QueryBudget budget) {
+        byte[] value = budget.countRead(version.value());
+        return new Waiter(
+                budget.countResponse(version.key()),
+                Long.toString(version.lease(), 16),
+                version.createRevision(),
+                Arrays.copyOf(value, Math.min(value.length, MAX_VALUE_BYTES)));
+    }
+}

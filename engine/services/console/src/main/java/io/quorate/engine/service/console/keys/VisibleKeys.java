@@ -1,0 +1,54 @@
+package io.quorate.engine.service.console.keys;
+
+import io.quorate.engine.service.console.query.ConsoleUser;
+import io.quorate.engine.service.console.query.QueryContext;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.model.KeySpan;
+import io.quorate.engine.state.mvcc.KeyScan;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * The index as one user sees it. Keys that the user may not read are neither named nor counted, and
+ * they cost no time.
+ */
+record VisibleKeys(KeyScan scan, ConsoleUser viewer) {
+    /** Answers from one revision; see {@link StateMachine#scan}. */
+    static <T> T read(StateMachine state, QueryContext context, Function<VisibleKeys, T> query) {
+        return state.scan(scan -> query.apply(new VisibleKeys(scan, context.viewer())));
+    }
+
+    int count(KeySpan span) {
+        return readableParts(span).stream().mapToInt(scan::count).sum();
+    }
+
+    /** A live key by its place in a span; empty behind the last. */
+    Optional<KeyScan.Version> at(KeySpan span, int position) {
+        for (KeySpan part : readableParts(span)) {
+            int count = scan.count(part);
+            if (position < count) return Optional.of(scan.at(part, position));
+            position -= count;
+        }
+        return Optional.empty();
+    }
+
+    /** Visits as {@link KeyScan#ascend} does. */
+    boolean ascend(KeySpan span, Predicate<KeyScan.Version> visitor) {
+        for (KeySpan part : readableParts(span)) {
+            if (!scan.ascend(part, visitor)) return false;
+        }
+        return true;
+    }
+
+    private List<KeySpan> readableParts(KeySpan span) {
+        List<KeySpan> readableParts = new ArrayList<>();
+        for (KeySpan readable : viewer.readable()) {
+            readable.intersect(span).ifPresent(readableParts::add);
+        }
+        return readableParts;
+    }
+}

@@ -1,0 +1,41 @@
+package io.quorate.engine.service.console.query;
+
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.ResponseHead;
+import io.quorate.engine.state.model.EtcdError;
+
+import java.util.Map;
+
+/** A request that is answered with an error. It is no fault, so it carries no stack. */
+public final class ConsoleException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    /** Of HTTP. */
+    public final int status;
+
+    public ConsoleException(int status, String message) {
+        super(message, null, false, false);
+        this.status = status;
+    }
+
+    public static ConsoleException notFound() {
+        return new ConsoleException(404, "the console has no such page; begin at /console");
+    }
+
+    public static ConsoleException of(EtcdError error) {
+        int status =
+                switch (error) {
+                    case USER_EMPTY, USER_NOT_FOUND, INVALID_AUTH_TOKEN, AUTH_OLD_REVISION -> 401;
+                    case PERMISSION_DENIED -> 403;
+                    case TOO_MANY_REQUESTS -> 429;
+                    default -> 503;
+                };
+        return new ConsoleException(status, error.message());
+    }
+
+    public void sendTo(HttpResponseWriter reply) {
+        reply.send(
+                new ResponseHead(status, JsonEncoder.CONTENT_TYPE),
+                JsonEncoder.encode(Map.of("message", getMessage())));
+    }
+}

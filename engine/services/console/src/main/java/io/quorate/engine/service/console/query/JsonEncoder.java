@@ -1,0 +1,74 @@
+package io.quorate.engine.service.console.query;
+
+import io.quorate.api.common.JsonWriter;
+import io.quorate.api.http.HeaderFields;
+
+import java.lang.reflect.RecordComponent;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Optional;
+
+/** Answers as JSON: a record is an object, bytes are base64, and what is empty is null. */
+public final class JsonEncoder {
+    public static final HeaderFields CONTENT_TYPE =
+            HeaderFields.of("Content-Type", "application/json");
+
+    private static final ClassValue<RecordComponent[]> COMPONENTS =
+            new ClassValue<>() {
+                @Override
+                protected RecordComponent[] computeValue(Class<?> type) {
+                    return type.getRecordComponents();
+                }
+            };
+
+    private final JsonWriter json = JsonWriter.plain();
+
+    private JsonEncoder() {}
+
+    public static byte[] encode(Object response) {
+        JsonEncoder writer = new JsonEncoder();
+        writer.write(response);
+        return writer.json.toString().getBytes(StandardCharsets.UTF_8);
+    }
+
+    private void write(Object value) {
+        switch (value) {
+            case String text -> json.value(text);
+            case Boolean bool -> json.value(bool.booleanValue());
+            case Integer number -> json.value(number.longValue());
+            case Long number -> json.value(number.longValue());
+            case byte[] bytes -> json.value(bytes);
+            case Optional<?> optional -> optional.ifPresentOrElse(this::write, json::nullValue);
+            case Collection<?> elements -> {
+                json.beginArray();
+                elements.forEach(this::write);
+                json.endArray();
+            }
+            case Map<?, ?> map -> {
+                json.beginObject();
+                map.forEach(this::field);
+                json.endObject();
+            }
+            case Record record -> object(record);
+            default -> throw new IllegalArgumentException("no JSON for " + value.getClass());
+        }
+    }
+
+    private void object(Record record) {
+        json.beginObject();
+        try {
+            for (RecordComponent component : COMPONENTS.get(record.getClass())) {
+                field(component.getName(), component.getAccessor().invoke(record));
+            }
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalArgumentException("no JSON for " + record.getClass(), e);
+        }
+        json.endObject();
+    }
+
+    private void field(Object name, Object value) {
+        json.name(name.toString());
+        write(value);
+    }
+}

@@ -1,0 +1,61 @@
+package io.quorate.engine.service.console.status;
+
+import io.quorate.engine.service.console.query.ConsoleUser;
+import io.quorate.engine.service.console.query.QueryContext;
+import io.quorate.engine.state.auth.AuthState;
+import io.quorate.engine.state.model.Permission;
+
+import java.util.List;
+import java.util.Optional;
+
+/** Questions about users and roles. Root may ask about all users, any other about itself. */
+public final class AccountQueries {
+    private AccountQueries() {}
+
+    /**
+     * @param readable the keys that the user may read
+     */
+    public record Session(boolean auth, String user, boolean root, List<Span> readable) {}
+
+    public record Span(byte[] from, Optional<byte[]> to) {}
+
+    public record User(String name, List<String> roles) {}
+
+    public record Role(String name, List<Permission> permissions) {}
+
+    public record Listing(List<User> users, List<Role> roles) {}
+
+    /** The roles by which a user may read and write a key. */
+    public record KeyAccess(List<String> read, List<String> write) {}
+
+    public static Session session(QueryContext context) {
+        ConsoleUser viewer = context.viewer();
+        List<Span> readable =
+                viewer.readable().stream()
+                        .map(span -> new Span(span.from(), Optional.ofNullable(span.to())))
+                        .toList();
+        return new Session(
+                viewer.auth().enabled(), viewer.caller().user(), viewer.isRoot(), readable);
+    }
+
+    public static Listing list(QueryContext context) {
+        AuthState auth = context.viewer().auth();
+        String currentUser = context.viewer().caller().user();
+        boolean isRoot = context.viewer().isRoot();
+        List<String> users = isRoot ? auth.userNames() : List.of(currentUser);
+        List<String> roles = isRoot ? auth.roleNames() : auth.rolesOf(currentUser);
+        return new Listing(
+                users.stream().map(name -> new User(name, auth.rolesOf(name))).toList(),
+                roles.stream().map(name -> new Role(name, auth.permissionsOf(name))).toList());
+    }
+
+    public static KeyAccess keyAccess(QueryContext context) {
+        ConsoleUser viewer = context.viewer();
+        String user = context.arguments().text("user");
+        if (!user.equals(viewer.caller().user())) viewer.requireRoot();
+        byte[] key = context.arguments().key();
+        return new KeyAccess(
+                viewer.auth().rolesAllowing(user, key, false),
+                viewer.auth().rolesAllowing(user, key, true));
+    }
+}

@@ -1,0 +1,156 @@
+package io.quorate.engine.service.console.status;
+
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.NodeStatus;
+import io.quorate.engine.service.console.query.ConsoleException;
+import io.quorate.engine.service.console.query.QueryArguments;
+import io.quorate.engine.service.extension.ServerInfo;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.Member;
+
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+
+/**
+ * Takes pictures of the cluster. The other members are asked at their peer addresses, at most once
+ * a second however many people look. Thread-safe.
+ */
+public final class ClusterStatusCollector {
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final long CACHE_TTL_NANOS = Duration.ofSeconds(1).toNanos();
+
+    private final Node node;
+    private final ServerInfo serverInfo;
+    private final InstantSource clock;
+
+    // Guarded by this.
+    private Map<Long, PeerResponse> peerResponses = Map.of();
+    private long lastPollNanos = System.nanoTime() - CACHE_TTL_NANOS;
+
+    public record Report(ClusterStatus facts, List<HealthWarning> advice) {}
+
+    private record PeerResponse(long committed, Optional<ClusterStatus.Progress> progress) {}
+
+    public ClusterStatusCollector(Node node, ServerInfo serverInfo, InstantSource clock) {
+        this.node = node;
+        this.serverInfo = serverInfo;
+        this.clock = clock;
+    }
+
+    public Report collect() {
+        Map<Long, PeerResponse> others = pollPeers();
+        NodeStatus status = node.status();
+        var disk =
+                new ClusterStatus.Disk(
+                        status.dbSize(),
+                        status.dbSizeInUse(),
+                        serverInfo.quotaBytes(),
+                        serverInfo.dataDir().toFile().getUsableSpace());
+        var facts =
+                new ClusterStatus(
+                        Long.toHexString(status.clusterId()),
+                        status.term(),
+                        node.state().revision(),
+                        node.state().compactRevision(),
+                        disk,
+                        node.alarms().stream().map(Alarm::typeName).distinct().toList(),
+                        status.members().stream()
+                                .sorted(Comparator.comparing(Member::name))
+                                .map(member -> peer(member, status, others))
+                                .toList());
+        return new Report(facts, HealthWarning.evaluate(facts));
+    }
+
+    private static ClusterStatus.Peer peer(
+            Member member, NodeStatus status, Map<Long, PeerResponse> others) {
+        boolean self = member.id() == status.memberId();
+        return new ClusterStatus.Peer(
+                Long.toHexString(member.id()),
+                member.name(),
+                member.peerUrls(),
+                member.clientUrls(),
+                self,
+                member.id() == status.leader(),
+                member.learner(),
+                self || others.containsKey(member.id()),
+                self
+                        ? Optional.of(localProgress(status, others))
+                        : Optional.ofNullable(others.get(member.id()))
+                                .flatMap(PeerResponse::progress));
+    }
+
+    private static ClusterStatus.Progress localProgress(
+            NodeStatus status, Map<Long, PeerResponse> others) {
+        long committed =
+                others.values().stream()
+                        .mapToLong(PeerResponse::committed)
+                        .reduce(status.committedIndex(), Math::max);
+        return new ClusterStatus.Progress(
+                status.term(), Math.max(0, committed - status.appliedIndex()), status.dbSize(), 0);
+    }
+
+    private synchronized Map<Long, PeerResponse> pollPeers() {
+        if (System.nanoTime() - lastPollNanos < CACHE_TTL_NANOS) return peerResponses;
+        Map<Long, PeerResponse> responses = new ConcurrentHashMap<>();
+        try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (Member member : node.state().members()) {
+                if (member.id() == node.memberId()) continue;
+                executor.execute(() ->
+                        poll(member).ifPresent(response -> responses.put(member.id(), response)));
+            }
+        }
+        lastPollNanos = System.nanoTime();
+        peerResponses = responses;
+        return responses;
+    }
+
+    private Optional<PeerResponse> poll(Member member) {
+        for (String url : member.peerUrls()) {
+            try {
+                return Optional.of(poll(url));
+            } catch (IOException | IllegalArgumentException | ConsoleException e) {
+                boolean timedOut = e instanceof SocketTimeoutException;
+                if (!timedOut && isReachable(url)) {
+                    return Optional.of(new PeerResponse(0, Optional.empty()));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** An etcd in the cluster does not tell its progress, and must not be taken for lost. */
+    private boolean isReachable(String url) {
+        try {
+            node.getFromPeer(url, "/version", TIMEOUT);
+            return true;
+        } catch (IOException | IllegalArgumentException e) {
+            return false;
+        }
+    }
+
+    /** Lag and clock are lower bounds: the time that the request takes is not held against it. */
+    private PeerResponse poll(String url) throws IOException {
+        long committed = node.committedIndex();
+        long before = clock.millis();
+        byte[] body = node.getFromPeer(url, "/members/progress", TIMEOUT);
+        long after = Math.max(before, clock.millis());
+        QueryArguments response = QueryArguments.parse(new String(body, StandardCharsets.UTF_8));
+        long millis = response.number("millis");
+        var progress =
+                new ClusterStatus.Progress(
+                        response.number("term"),
+                        Math.max(0, committed - response.number("applied")),
+                        response.number("bytes"),
+                        millis - Math.clamp(millis, before, after));
+        return new PeerResponse(response.number("committed"), Optional.of(progress));
+    }
+}

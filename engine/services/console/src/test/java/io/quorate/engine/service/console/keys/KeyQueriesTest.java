@@ -1,0 +1,229 @@
+package io.quorate.engine.service.console.keys;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.common.ByteStrings;
+import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.fixtures.InMemoryStorageEnv;
+import io.quorate.engine.service.console.query.ConsoleUser;
+import io.quorate.engine.service.console.query.QueryArguments;
+import io.quorate.engine.service.console.query.QueryBudget;
+import io.quorate.engine.service.console.query.QueryContext;
+import io.quorate.engine.service.console.query.QueryThrottle;
+import io.quorate.engine.service.console.status.AccountQueries;
+import io.quorate.engine.service.console.status.SupportBundleQuery;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.command.AuthCommand;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.Permission;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.StateStore;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The questions over a real state, held against a plain map of the keys. */
+class KeyQueriesTest {
+    private static final byte[] NONE = {};
+
+    private final StateMachine state =
+            StateMachine.open(new MemoryStorageProvider().openState(new InMemoryStorageEnv()));
+    private final TreeMap<String, String> model = new TreeMap<>();
+    private long index;
+
+    /** How far the clock moves with each look at it. */
+    private long tickNanos;
+
+    private void apply(Command command) {
+        state.apply(command, state.auth().root(), new LogPosition(++index, 1));
+    }
+
+    private void put(String key, String value, long lease) {
+        apply(
+                new Command.Put(
+                        ByteStrings.toArray(key),
+                        ByteStrings.toArray(value),
+                        lease,
+                        false,
+                        false,
+                        false));
+        model.put(key, value);
+    }
+
+    private void delete(String key) {
+        apply(new Command.DeleteRange(ByteStrings.toArray(key), NONE, false));
+        model.remove(key);
+    }
+
+    /** Switches auth on; alice may read the ranges, each a first key and an end. */
+    private void enableAuthWithReadAccess(String... ranges) {
+        for (String name : List.of("root", "alice")) {
+            apply(new AuthCommand.UserAdd(name, "", true));
+            apply(new AuthCommand.RoleAdd(name));
+            apply(new AuthCommand.UserGrantRole(name, name));
+        }
+        for (int i = 0; i < ranges.length; i += 2) {
+            var permission =
+                    new Permission(
+                            Permission.READ,
+                            ByteStrings.toArray(ranges[i]),
+                            ByteStrings.toArray(ranges[i + 1]));
+            apply(new AuthCommand.RoleGrantPermission("alice", Optional.of(permission)));
+        }
+        apply(new AuthCommand.Enable());
+    }
+
+    /** Alice asks, with names and bytes in turn. */
+    private QueryContext context(String... arguments) {
+        Map<String, String> fields = new HashMap<>();
+        for (int i = 0; i < arguments.length; i += 2) {
+            fields.put(
+                    arguments[i],
+                    Base64.getEncoder().encodeToString(ByteStrings.toArray(arguments[i + 1])));
+        }
+        AtomicLong clock = new AtomicLong();
+        var throttle = new QueryThrottle(() -> clock.addAndGet(tickNanos), clock::addAndGet);
+        var alice = new Caller("alice", state.auth().revision());
+        return new QueryContext(
+                new QueryArguments(fields),
+                new ConsoleUser(alice, state.auth()),
+                new QueryBudget(throttle, () -> false));
+    }
+
+    private List<String> walk(String prefix) {
+        List<String> keys = new ArrayList<>();
+        for (Optional<byte[]> next = Optional.of(NONE); next.isPresent(); ) {
+            var page =
+                    new ChildrenQuery(state)
+                            .execute(context("key", prefix, "from", ByteStrings.of(next.get())));
+            for (ChildrenQuery.Child child : page.rows()) {
+                String key = ByteStrings.of(child.key());
+                List<String> descendants = child.folder() ? walk(key) : List.of(key);
+                assertEquals(descendants.size(), child.keys(), key);
+                keys.addAll(descendants);
+            }
+            next = page.next();
+        }
+        return keys;
+    }
+
+    private List<String> search(String text) {
+        List<String> keys = new ArrayList<>();
+        for (Optional<byte[]> next = Optional.of(NONE); next.isPresent(); ) {
+            var page =
+                    new SearchQuery(state)
+                            .execute(context("text", text, "from", ByteStrings.of(next.get())));
+            assertEquals(model.size(), page.total());
+            for (SearchQuery.Hit hit : page.rows()) {
+                if (!hit.deleted()) keys.add(ByteStrings.of(hit.key()));
+            }
+            next = page.next();
+        }
+        return keys;
+    }
+
+    @Test
+    void treeAndSearchReturnExactlyTheReadableKeys() {
+        long seed = Long.getLong("quorate.console.seed", 22);
+        System.out.println("seed " + seed);
+        Random random = new Random(seed);
+        for (int i = 0; i < 15_000; i++) {
+            StringBuilder key = new StringBuilder();
+            random.ints(1 + random.nextInt(9), 0, 5)
+                    .forEach(c -> key.append("\0/ab\u00ff".charAt(c)));
+            if (random.nextInt(4) == 0) delete(key.toString());
+            else put(key.toString(), "v", 0);
+        }
+        tickNanos = QueryBudget.SLICE_NANOS;
+        assertEquals(List.copyOf(model.keySet()), walk(""));
+
+        enableAuthWithReadAccess("/a/a", "a/b", "b/b", "\0");
+        model.headMap("/a/a").clear();
+        model.subMap("a/b", "b/b").clear();
+        assertEquals(List.copyOf(model.keySet()), walk(""));
+        for (String text : List.of("a", "aab", "abab/")) {
+            assertEquals(
+                    model.keySet().stream().filter(key -> key.contains(text)).toList(),
+                    search(text.toUpperCase(Locale.ROOT)));
+        }
+    }
+
+    @Test
+    void queriesHideUnreadableKeys() {
+        for (int lease = 1; lease <= 2; lease++) {
+            apply(new Command.LeaseGrant(lease, 60));
+            put("lock/" + lease, "v", lease);
+        }
+        state.commit(StateStore.Durability.SYNC).join();
+        assertEquals(2, new LockQueuesQuery(state).execute(context()).rows().getFirst().length());
+
+        enableAuthWithReadAccess("lock/2", "");
+        assertEquals(List.of(), new LockQueuesQuery(state).execute(context()).rows());
+        assertEquals(7, new LargePrefixesQuery(state).execute(context()).rows().getFirst().bytes());
+        assertEquals(1, new BusyPrefixesQuery(state).execute(context()).total());
+        assertEquals(1, AccountQueries.list(context()).users().size());
+        assertThrows(
+                EtcdException.class,
+                () -> new KeyHistoryQuery(state).execute(context("key", "lock/1")));
+        assertThrows(
+                EtcdException.class, () -> AccountQueries.keyAccess(context("user", "another")));
+        assertThrows(
+                EtcdException.class,
+                () -> new SupportBundleQuery(null, null, null, null).execute(context()));
+    }
+
+    @Test
+    void leaseIsVisibleOnlyIfAllItsKeysAreReadable() {
+        assertTrue(context().viewer().canSeeLease(List.of()));
+
+        enableAuthWithReadAccess("own", "");
+        ConsoleUser alice = context().viewer();
+        byte[] own = ByteStrings.toArray("own");
+        assertTrue(alice.canSeeLease(List.of(own)));
+        assertFalse(alice.canSeeLease(List.of(own, ByteStrings.toArray("other"))));
+        assertFalse(alice.canSeeLease(List.of()));
+    }
+
+    @Test
+    void historySpansDeletionsAndEndsAtCompaction() {
+        put("a", "2", 0);
+        put("a", "3", 0);
+        put("b", "4", 0);
+        delete("a");
+        put("a", "6", 0);
+        apply(new Command.Compact(4, false));
+        assertEquals(
+                List.of(
+                        new KeyHistoryQuery.Change(6, 6, true, false),
+                        new KeyHistoryQuery.Change(5, 5, false, true),
+                        new KeyHistoryQuery.Change(3, 4, false, false)),
+                new KeyHistoryQuery(state).execute(context("key", "a")).rows());
+    }
+
+    @Test
+    void largeFolderIsFoundAfterManySmallOnes() {
+        for (int i = 100; i < 400; i++) {
+            put("a" + i + "/k", "v", 0);
+            put("z/" + i, "12345", 0);
+        }
+        PrefixStats.Entry first =
+                new LargePrefixesQuery(state).execute(context()).rows().getFirst();
+        assertEquals("z/", ByteStrings.of(first.key()));
+        assertEquals(3000, first.bytes());
+    }
+}

@@ -1,0 +1,144 @@
+package io.quorate.engine.service.discovery;
+
+import io.helidon.http.HeaderNames;
+import io.helidon.http.HeaderValues;
+import io.helidon.http.Method;
+import io.helidon.http.Status;
+import io.helidon.webserver.http.HttpRules;
+import io.helidon.webserver.http.HttpService;
+import io.helidon.webserver.http.ServerRequest;
+import io.helidon.webserver.http.ServerResponse;
+import io.quorate.api.http.server.filter.OriginPolicy;
+import io.quorate.api.http.server.filter.PlainResponses;
+import io.quorate.engine.service.discovery.DiscoveryService.Request;
+import io.quorate.engine.service.discovery.DiscoveryService.Response;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+
+/** A registry below a path of a web server. Requests for other pages are passed on. */
+public final class DiscoveryHttpService implements HttpService {
+    private static final int MAX_FORM_BYTES = 16 << 10;
+
+    private final DiscoveryService service;
+    private final String basePath;
+    private final String externalUrl;
+
+    /**
+     * @param basePath where the registry stands, {@code /} or one such as {@code /discovery}
+     * @param externalUrl of the registry as its clients know it; empty for the one that they ask by
+     */
+    public DiscoveryHttpService(
+            TokenStore store, TokenLimits limits, String basePath, String externalUrl) {
+        this.service = new DiscoveryService(store, limits, System::nanoTime);
+        this.basePath = stripTrailingSlash(basePath);
+        this.externalUrl = stripTrailingSlash(externalUrl);
+    }
+
+    private static String stripTrailingSlash(String text) {
+        return text.endsWith("/") ? text.substring(0, text.length() - 1) : text;
+    }
+
+    @Override
+    public void routing(HttpRules rules) {
+        rules.any(this::handle);
+    }
+
+    private void handle(ServerRequest request, ServerResponse response) {
+        String requestPath = request.path().absolute().path();
+        if (requestPath.equals(basePath + "/new") && isTriggeredByWebPage(request)) {
+            PlainResponses.sendError(
+                    request,
+                    response,
+                    Status.FORBIDDEN_403,
+                    "a web page cannot create a token by GET; use curl");
+            return;
+        }
+        Optional<Response> result =
+                requestPath.startsWith(basePath + "/")
+                        ? dispatch(
+                                toServiceRequest(request, requestPath.substring(basePath.length())))
+                        : Optional.empty();
+        if (result.isEmpty()) {
+            response.next();
+            return;
+        }
+        Response found = result.get();
+        response.status(Status.create(found.status()));
+        response.header(found.json() ? PlainResponses.APPLICATION_JSON : PlainResponses.TEXT_PLAIN);
+        if (found.index() > 0) {
+            response.header(HeaderValues.create("X-Etcd-Index", found.index()));
+        }
+        PlainResponses.send(request, response, found.body());
+    }
+
+    /**
+     * {@code /new} creates a token by any method, and origins are not checked for GET and HEAD,
+     * which any page can make a browser send. Only a URL that the user entered passes.
+     */
+    private static boolean isTriggeredByWebPage(ServerRequest request) {
+        Method method = request.prologue().method();
+        UnaryOperator<String> headers = PlainResponses.headers(request);
+        return (method.equals(Method.GET) || method.equals(Method.HEAD))
+                && OriginPolicy.isFromBrowser(headers)
+                && !headers.apply("sec-fetch-site").equals("none");
+    }
+
+    private Optional<Response> dispatch(Request request) {
+        try {
+            return service.handle(request);
+        } catch (TokenStore.UnavailableException e) {
+            return Optional.of(new Response(503, false, e.getMessage() + "\n", 0));
+        }
+    }
+
+    private Request toServiceRequest(ServerRequest request, String relativePath) {
+        Map<String, String> form = readForm(request);
+        return new Request(
+                request.prologue().method().text(),
+                relativePath,
+                name -> form.getOrDefault(name, request.query().first(name).orElse("")),
+                request.remotePeer().host(),
+                externalUrl.isEmpty() ? baseUrl(request) : externalUrl);
+    }
+
+    private String baseUrl(ServerRequest request) {
+        String host = request.headers().first(HeaderNames.HOST).orElse("localhost");
+        return (request.isSecure() ? "https://" : "http://") + host + basePath;
+    }
+
+    private static Map<String, String> readForm(ServerRequest request) {
+        if (!request.content().hasEntity()) return Map.of();
+        try (InputStream in = request.content().inputStream()) {
+            return parseForm(new String(in.readNBytes(MAX_FORM_BYTES), StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Parses {@code application/x-www-form-urlencoded}; a malformed value becomes empty. */
+    static Map<String, String> parseForm(String text) {
+        Map<String, String> form = new HashMap<>();
+        for (String pair : text.split("&")) {
+            int equals = pair.indexOf('=');
+            if (equals > 0) form.put(pair.substring(0, equals), decodeValue(pair, equals + 1));
+        }
+        return form;
+    }
+
+    private static String decodeValue(String pair, int from) {
+        try {
+            return URLDecoder.decode(pair.substring(from), StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException e) {
+            // An escape that is none: no value has it, so the registry refuses it.
+            return "";
+        }
+    }
+}

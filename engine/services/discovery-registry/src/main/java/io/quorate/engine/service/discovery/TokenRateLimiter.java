@@ -1,0 +1,45 @@
+package io.quorate.engine.service.discovery;
+
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/**
+ * How many tokens each address may still have. Addresses that are remembered are bounded too: the
+ * one that asked the longest ago is forgotten. Thread-safe.
+ */
+final class TokenRateLimiter {
+    private static final int MAX_TRACKED_ADDRESSES = 10_000;
+    private static final long WINDOW_NANOS = Duration.ofHours(1).toNanos();
+
+    private final int tokensPerHour;
+    private final LongSupplier nanoTime;
+    private final Map<String, Window> windows =
+            new LinkedHashMap<>(16, 0.75f, true) {
+                private static final long serialVersionUID = 1;
+
+                @Override
+                protected boolean removeEldestEntry(Map.Entry<String, Window> eldest) {
+                    return size() > MAX_TRACKED_ADDRESSES;
+                }
+            };
+
+    /** What an address has taken since its hour began. */
+    private record Window(long startNanos, int count) {}
+
+    TokenRateLimiter(int tokensPerHour, LongSupplier nanoTime) {
+        this.tokensPerHour = tokensPerHour;
+        this.nanoTime = nanoTime;
+    }
+
+    /** Takes one; false when none is left in this hour. */
+    synchronized boolean tryAcquire(String address) {
+        long now = nanoTime.getAsLong();
+        Window window = windows.get(address);
+        if (window == null || now - window.startNanos >= WINDOW_NANOS) window = new Window(now, 0);
+        if (window.count >= tokensPerHour) return false;
+        windows.put(address, new Window(window.startNanos, window.count + 1));
+        return true;
+    }
+}

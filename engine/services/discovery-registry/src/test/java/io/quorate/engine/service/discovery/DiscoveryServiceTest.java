@@ -1,0 +1,184 @@
+package io.quorate.engine.service.discovery;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.service.discovery.DiscoveryService.Request;
+import io.quorate.engine.service.discovery.DiscoveryService.Response;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+
+class DiscoveryServiceTest {
+    private final InMemoryTokenStore store = new InMemoryTokenStore();
+    private final AtomicLong now = new AtomicLong();
+    private final DiscoveryService service =
+            new DiscoveryService(store, new TokenLimits(Duration.ofDays(7), 2), now::get);
+
+    @Test
+    @Tag("DS-10")
+    @Tag("SD-13")
+    void newReturnsTokenUrlWithoutNewline() {
+        String url = send("GET", "/new", "size=5").body();
+        assertTrue(url.matches("http://here/[0-9a-f]{32}"), url);
+        String token = url.substring("http://here".length());
+        assertEquals(
+                "{\"action\":\"get\",\"node\":{\"key\":\"/_etcd/registry%s/_config/size\",\"value\":\"5\",\"modifiedIndex\":1,\"createdIndex\":1}}\n"
+                        .formatted(token),
+                send("GET", token + "/_config/size").body());
+        String defaultSizeToken = send("POST", "/new").body().substring("http://here".length());
+        assertTrue(
+                send("GET", defaultSizeToken + "/_config/size").body().contains("\"value\":\"3\""));
+    }
+
+    @ParameterizedTest
+    @Tag("DS-10")
+    @ValueSource(strings = {"x", "0", "-1", "1001", "3.5"})
+    void invalidSizeIsRejected(String size) {
+        assertEquals(400, send("GET", "/new", "size=" + size).status());
+    }
+
+    @Test
+    void tokenCreationIsRateLimitedPerAddress() {
+        assertEquals(200, send("GET", "/new").status());
+        assertEquals(200, send("GET", "/new").status());
+        Response error = send("GET", "/new");
+        assertEquals(429, error.status());
+        assertEquals(
+                "10.0.0.1 has had 2 new tokens within an hour; come back later\n", error.body());
+        now.addAndGet(Duration.ofHours(1).toNanos());
+        assertEquals(200, send("GET", "/new").status());
+    }
+
+    @Test
+    @Tag("DS-11")
+    void membersRegisterOnceAndAreListedInOrder() {
+        String token = createToken();
+        Response first = send("PUT", token + "/b", "prevExist=false", "value=b=http://b:1");
+        assertEquals(201, first.status());
+        assertEquals(2, first.index());
+        send("PUT", token + "/a", "prevExist=false", "value=a=http://a:1");
+        Response duplicate = send("PUT", token + "/a", "prevExist=false", "value=x=http://x:1");
+        assertEquals(412, duplicate.status());
+        assertTrue(duplicate.body().startsWith("{\"errorCode\":105,"), duplicate.body());
+        String all = send("GET", token).body();
+        assertTrue(all.matches("(?s).*/b\".*/a\".*"), all);
+        assertFalse(all.contains("_config"), all);
+        assertEquals(200, send("DELETE", token + "/b").status());
+        assertEquals(404, send("GET", token + "/b").status());
+    }
+
+    @Test
+    @Tag("DS-11")
+    void watchReturnsOneChangeFromWaitIndex() {
+        String token = createToken();
+        send("PUT", token + "/1", "value=a=http://a:1");
+        send("PUT", token + "/2", "value=b=http://b:1");
+        assertEquals(2, awaitedIndex(token, "waitIndex=2"));
+        assertEquals(3, awaitedIndex(token, "waitIndex=3"));
+        assertEquals(2, awaitedIndex(token + "/1", "waitIndex=1"));
+        store.onWait = () -> send("PUT", token + "/3", "value=c=http://c:1");
+        assertEquals(4, awaitedIndex(token, "waitIndex=4"));
+        store.onWait = () -> {};
+        Response timedOut = send("GET", token, "wait=true", "recursive=true");
+        assertEquals("", timedOut.body());
+        assertEquals(200, timedOut.status());
+    }
+
+    private long awaitedIndex(String path, String index) {
+        String body = send("GET", path, "wait=true", "recursive=true", index).body();
+        return Long.parseLong(body.replaceAll("(?s).*\"modifiedIndex\":(\\d+).*", "$1"));
+    }
+
+    @Test
+    @Tag("DS-11")
+    void unknownTokenReturnsNotFound() {
+        String unknown = "/" + "0".repeat(32);
+        Response response = send("GET", unknown + "/_config/size");
+        assertEquals(404, response.status());
+        assertTrue(response.body().startsWith("{\"errorCode\":100,"), response.body());
+        assertEquals(404, send("PUT", unknown + "/a", "value=a=http://a:1").status());
+        assertEquals(405, send("PUT", unknown + "/_config/size", "value=3").status());
+        assertEquals(400, send("PUT", createToken() + "/a", "value=nothing").status());
+    }
+
+    @Test
+    @Tag("DS-12")
+    void healthReturnsOkAndOtherPathsAreNotHandled() {
+        assertEquals("OK", send("GET", "/health").body());
+        for (String path : List.of("/", "/version", "/metrics", "/v3/kv/put", "/abc")) {
+            assertEquals(Optional.empty(), service.handle(request("GET", path)), path);
+        }
+    }
+
+    private String createToken() {
+        return send("GET", "/new").body().substring("http://here".length());
+    }
+
+    private Response send(String method, String path, String... parameters) {
+        return service.handle(request(method, path, parameters)).orElseThrow();
+    }
+
+    private static Request request(String method, String path, String... parameters) {
+        Map<String, String> byName = new HashMap<>();
+        for (String pair : parameters) {
+            int equals = pair.indexOf('=');
+            byName.put(pair.substring(0, equals), pair.substring(equals + 1));
+        }
+        return new Request(
+                method, path, name -> byName.getOrDefault(name, ""), "10.0.0.1", "http://here");
+    }
+
+    /** Tokens in the heap; time passes only in {@code onWait}. */
+    static final class InMemoryTokenStore implements TokenStore {
+        private final Map<String, Entry> sizes = new HashMap<>();
+        private final Map<String, List<Entry>> members = new HashMap<>();
+        private long revision;
+        private Runnable onWait = () -> {};
+
+        @Override
+        public void create(String token, int size, Duration ttl) {
+            revision++;
+            sizes.put(token, new Entry("_config/size", String.valueOf(size), revision, revision));
+            members.put(token, new ArrayList<>());
+        }
+
+        @Override
+        public TokenState read(String token) {
+            return new TokenState(
+                    Optional.ofNullable(sizes.get(token)),
+                    List.copyOf(members.getOrDefault(token, List.of())),
+                    revision);
+        }
+
+        @Override
+        public boolean put(String token, String id, String value, boolean create) {
+            List<Entry> all = members.get(token);
+            if (create && all.stream().anyMatch(entry -> entry.id().equals(id))) return false;
+            revision++;
+            all.add(new Entry(id, value, revision, revision));
+            return true;
+        }
+
+        @Override
+        public void delete(String token, String id) {
+            members.get(token).removeIf(entry -> entry.id().equals(id));
+        }
+
+        @Override
+        public void awaitChange(String token, long from, Duration timeout) {
+            onWait.run();
+        }
+    }
+}

@@ -1,0 +1,118 @@
+package io.quorate.engine.service.http;
+
+import io.helidon.http.Header;
+import io.helidon.http.HeaderNames;
+import io.helidon.http.HeaderValues;
+import io.helidon.http.Method;
+import io.helidon.http.Status;
+import io.helidon.webserver.http.Handler;
+import io.helidon.webserver.http.HttpRules;
+import io.helidon.webserver.http.HttpService;
+import io.helidon.webserver.http.ServerRequest;
+import io.helidon.webserver.http.ServerResponse;
+import io.quorate.api.http.server.filter.PlainResponses;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+
+/**
+ * What members ask the leader about leases on its peer addresses, for clients that asked them
+ * (LE-09, LE-11): renewals do not go through the log, and only the leader counts the time.
+ */
+final class LeaseEndpoints implements HttpService {
+    /** A request has lease IDs and nothing else. */
+    private static final int MAX_REQUEST_BYTES = 64 << 10;
+
+    private static final Header PROTOBUF =
+            HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "application/protobuf");
+    private static final Header BINARY =
+            HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "application/octet-stream");
+
+    private final Node node;
+
+    LeaseEndpoints(Node node) {
+        this.node = node;
+    }
+
+    @Override
+    public void routing(HttpRules rules) {
+        rules.any("/leases", handler(node::handleLeaseRenewal, PROTOBUF));
+        rules.any("/leases/batch", handler(node::renewLeaseBatch, BINARY));
+        rules.any("/leases/internal", handler(node::handleLeaseTimeToLive, PROTOBUF));
+    }
+
+    private static Handler handler(
+            Function<byte[], CompletableFuture<byte[]>> operation, Header type) {
+        return (request, response) -> {
+            if (!request.prologue().method().equals(Method.POST)) {
+                PlainResponses.sendError(
+                        request, response, Status.METHOD_NOT_ALLOWED_405, "Method Not Allowed");
+                return;
+            }
+            byte[] body = body(request);
+            if (body.length > MAX_REQUEST_BYTES) {
+                PlainResponses.sendError(
+                        request,
+                        response,
+                        Status.REQUEST_ENTITY_TOO_LARGE_413,
+                        "request body too large");
+                return;
+            }
+            respond(request, response, operation, body, type);
+        };
+    }
+
+    private static void respond(
+            ServerRequest request,
+            ServerResponse response,
+            Function<byte[], CompletableFuture<byte[]>> operation,
+            byte[] body,
+            Header type) {
+        try {
+            byte[] result = operation.apply(body).join();
+            response.header(type);
+            response.send(result);
+        } catch (IllegalArgumentException e) {
+            PlainResponses.sendError(request, response, Status.BAD_REQUEST_400, e.getMessage());
+        } catch (CompletionException e) {
+            if (!(e.getCause() instanceof EtcdException rejection)) throw e;
+            sendError(request, response, rejection.error());
+        }
+    }
+
+    private static void sendError(ServerRequest request, ServerResponse response, EtcdError error) {
+        switch (error) {
+            case LEASE_NOT_FOUND ->
+                    PlainResponses.sendError(
+                            request, response, Status.NOT_FOUND_404, "lease not found");
+            case TIMEOUT, TIMEOUT_WAIT_APPLIED ->
+                    PlainResponses.sendError(
+                            request,
+                            response,
+                            Status.REQUEST_TIMEOUT_408,
+                            "waiting for node to catch up its applied index has timed out");
+            case NOT_LEADER, LEADER_CHANGED ->
+                    PlainResponses.sendError(
+                            request, response, Status.BAD_REQUEST_400, "not a primary lessor");
+            default ->
+                    PlainResponses.sendError(
+                            request, response, Status.BAD_REQUEST_400, error.message());
+        }
+    }
+
+    /** The body, or one byte more of it than may be. */
+    private static byte[] body(ServerRequest request) {
+        try (InputStream in = request.content().inputStream()) {
+            return in.readNBytes(MAX_REQUEST_BYTES + 1);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package io.quorate.engine.service.http;
+
+import io.helidon.http.Header;
+import io.helidon.http.HeaderNames;
+import io.helidon.http.HeaderValues;
+import io.helidon.http.Method;
+import io.helidon.http.Status;
+import io.helidon.webserver.http.HttpRules;
+import io.helidon.webserver.http.HttpService;
+import io.helidon.webserver.http.ServerRequest;
+import io.helidon.webserver.http.ServerResponse;
+import io.quorate.api.http.server.filter.PlainResponses;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.membership.MemberJson;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.LongFunction;
+
+/**
+ * What members ask each other on the peer addresses: the members (PE-01), and the promotion of a
+ * learner, which only the leader can judge (PE-02). While auth is on, a promotion takes the token
+ * of a user with the role root, as on the client addresses: the peer addresses are open to more
+ * than members.
+ */
+final class MembersEndpoints implements HttpService {
+    private static final String PROMOTE = "/members/promote/";
+    private static final String BEARER = "Bearer ";
+    private static final Header ALLOW_POST = HeaderValues.createCached(HeaderNames.ALLOW, "POST");
+
+    private final Node node;
+
+    MembersEndpoints(Node node) {
+        this.node = node;
+    }
+
+    @Override
+    public void routing(HttpRules rules) {
+        rules.any("/members", PlainResponses.getOnly(this::members));
+        rules.any(PROMOTE + "{id}", this::promote);
+        rules.post("/members/promotable/{id}", this::checkPromotion);
+    }
+
+    private void members(ServerRequest request, ServerResponse response) {
+        response.header(ClusterIdHeader.of(node));
+        sendMembers(request, response);
+    }
+
+    private void promote(ServerRequest request, ServerResponse response) {
+        if (!request.prologue().method().equals(Method.POST)) {
+            response.header(ALLOW_POST);
+            PlainResponses.sendError(
+                    request, response, Status.METHOD_NOT_ALLOWED_405, "Method Not Allowed");
+            return;
+        }
+        response.header(ClusterIdHeader.of(node));
+        try {
+            requireRoot(request);
+        } catch (EtcdException | CompletionException rejection) {
+            // Nothing is said about users to whom nothing is to be said.
+            response.status(Status.INTERNAL_SERVER_ERROR_500);
+            response.header(PlainResponses.APPLICATION_JSON);
+            PlainResponses.send(request, response, "{\"message\":\"Internal Server Error\"}");
+            return;
+        }
+        respond(
+                request,
+                response,
+                id -> node.reconfigure(new Command.MemberPromote(id), token(request)));
+    }
+
+    /**
+     * Needs no token, because it changes nothing and reveals no more than the learner's progress.
+     */
+    private void checkPromotion(ServerRequest request, ServerResponse response) {
+        response.header(ClusterIdHeader.of(node));
+        respond(request, response, node::checkPromotion);
+    }
+
+    /** Runs an operation on the member that the path names, and responds with the member list. */
+    private void respond(
+            ServerRequest request,
+            ServerResponse response,
+            LongFunction<CompletableFuture<?>> operation) {
+        String id = request.path().pathParameters().get("id");
+        try {
+            operation.apply(Long.parseUnsignedLong(id)).join();
+            sendMembers(request, response);
+        } catch (NumberFormatException e) {
+            PlainResponses.sendError(
+                    request,
+                    response,
+                    Status.NOT_FOUND_404,
+                    "member " + id + " not found in cluster");
+        } catch (CompletionException e) {
+            if (!(e.getCause() instanceof EtcdException rejection)) throw e;
+            sendError(request, response, rejection.error());
+        }
+    }
+
+    private void requireRoot(ServerRequest request) {
+        if (!node.state().auth().enabled()) return;
+        node.readBarrier().join();
+        String token = token(request);
+        Caller caller =
+                token.isEmpty() ? Caller.ANONYMOUS : node.authentication().caller(token).join();
+        node.state().auth().requireRoot(caller);
+    }
+
+    /** Empty for none. */
+    private static String token(ServerRequest request) {
+        String token = request.headers().first(HeaderNames.AUTHORIZATION).orElse("");
+        return token.startsWith(BEARER) ? token.substring(BEARER.length()) : token;
+    }
+
+    private static void sendError(ServerRequest request, ServerResponse response, EtcdError error) {
+        switch (error) {
+            case MEMBER_NOT_FOUND ->
+                    PlainResponses.sendError(
+                            request, response, Status.NOT_FOUND_404, "membership: ID not found");
+            case MEMBER_NOT_LEARNER ->
+                    PlainResponses.sendError(
+                            request,
+                            response,
+                            Status.PRECONDITION_FAILED_412,
+                            "membership: can only promote a learner member");
+            case LEARNER_NOT_READY ->
+                    PlainResponses.sendError(
+                            request, response, Status.PRECONDITION_FAILED_412, error.message());
+            default ->
+                    PlainResponses.sendError(
+                            request, response, Status.INTERNAL_SERVER_ERROR_500, error.message());
+        }
+    }
+
+    private void sendMembers(ServerRequest request, ServerResponse response) {
+        response.header(PlainResponses.APPLICATION_JSON);
+        byte[] list = MemberJson.writeList(node.state().members());
+        PlainResponses.send(request, response, new String(list, StandardCharsets.UTF_8) + "\n");
+    }
+}

@@ -1,0 +1,217 @@
+package io.quorate.engine.service.http;
+
+import io.helidon.http.Header;
+import io.helidon.http.HeaderNames;
+import io.helidon.http.HeaderValues;
+import io.helidon.http.Status;
+import io.helidon.webserver.http.HttpRules;
+import io.helidon.webserver.http.HttpService;
+import io.helidon.webserver.http.ServerRequest;
+import io.helidon.webserver.http.ServerResponse;
+import io.quorate.api.common.JsonReader;
+import io.quorate.api.common.JsonWriter;
+import io.quorate.api.http.server.filter.PlainResponses;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.mvcc.KvHash;
+import io.quorate.engine.v2store.V2Store;
+import io.quorate.engine.v2store.V2StoreHash;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Clock;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeFormatter;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletionException;
+
+/**
+ * What members and tools look at on the peer addresses: whether somebody is there (PE-07), whether
+ * a downgrade runs (PE-09), and the hashes of the keys (PE-03).
+ */
+final class PeerProbeEndpoints implements HttpService {
+    private static final int MAX_BODY_BYTES = 64 << 10;
+    private static final Header TEXT =
+            HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "text/plain");
+    private static final String ERROR_PREFIX = "etcdserver: ";
+
+    private final Node node;
+    private final Clock clock;
+
+    /**
+     * @param clock of the answers to probes, by which members see how far their clocks are apart
+     */
+    PeerProbeEndpoints(Node node, Clock clock) {
+        this.node = node;
+        this.clock = clock;
+    }
+
+    @Override
+    public void routing(HttpRules rules) {
+        rules.any("/raft/probing", this::probing);
+        rules.any("/downgrade/enabled", PlainResponses.getOnly(this::downgrade));
+        rules.any("/members/progress", PlainResponses.getOnly(this::progress));
+        rules.any("/members/hashkv", PlainResponses.getOnly(this::hash));
+        rules.any("/members/hashv2", PlainResponses.getOnly(this::v2Hash));
+    }
+
+    private void probing(ServerRequest request, ServerResponse response) {
+        String now = DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(OffsetDateTime.now(clock));
+        response.header(PlainResponses.TEXT_PLAIN);
+        PlainResponses.send(request, response, "{\"OK\":true,\"Now\":\"" + now + "\"}\n");
+    }
+
+    /** How far this member is, and what time it has, for the console of another one. */
+    private void progress(ServerRequest request, ServerResponse response) {
+        if (rejectIfOtherCluster(request, response)) return;
+        JsonWriter json = JsonWriter.plain().beginObject();
+        json.name("term").value(node.term());
+        json.name("committed").value(node.committedIndex());
+        json.name("applied").value(node.appliedIndex());
+        json.name("bytes").value(node.state().sizeOnDisk());
+        json.name("millis").value(clock.millis());
+        response.header(PlainResponses.APPLICATION_JSON);
+        PlainResponses.send(request, response, json.endObject().toString());
+    }
+
+    private void downgrade(ServerRequest request, ServerResponse response) {
+        response.header(ClusterIdHeader.of(node));
+        try {
+            node.readBarrier().join();
+        } catch (CompletionException e) {
+            PlainResponses.sendError(
+                    request,
+                    response,
+                    Status.INTERNAL_SERVER_ERROR_500,
+                    "failed linearized read: " + e.getCause().getMessage());
+            return;
+        }
+        response.header(TEXT);
+        PlainResponses.send(
+                request, response, Boolean.toString(node.state().downgrade().enabled()));
+    }
+
+    /**
+     * A revision comes as members send it, as JSON in the body of the GET; or in the query, for
+     * clients that send no body with a GET, such as the JDK's.
+     */
+    private void hash(ServerRequest request, ServerResponse response) {
+        if (rejectIfOtherCluster(request, response)) {
+            return;
+        }
+        Optional<Long> revision = revision(request);
+        if (revision.isEmpty()) {
+            PlainResponses.sendError(
+                    request, response, Status.BAD_REQUEST_400, "error unmarshalling request");
+            return;
+        }
+        try {
+            KvHash hash = node.hashKv(revision.get());
+            response.header(ClusterIdHeader.of(node));
+            response.header(PlainResponses.APPLICATION_JSON);
+            PlainResponses.send(request, response, json(hash));
+        } catch (EtcdException rejection) {
+            String text = rejection.error().message();
+            PlainResponses.sendError(
+                    request,
+                    response,
+                    Status.BAD_REQUEST_400,
+                    text.startsWith(ERROR_PREFIX) ? text.substring(ERROR_PREFIX.length()) : text);
+        }
+    }
+
+    private boolean rejectIfOtherCluster(ServerRequest request, ServerResponse response) {
+        String cluster = request.headers().first(ClusterIdHeader.NAME).orElse("");
+        if (cluster.isEmpty() || cluster.equals(ClusterIdHeader.of(node).get())) {
+            return false;
+        }
+        PlainResponses.sendError(
+                request, response, Status.PRECONDITION_FAILED_412, "cluster ID mismatch");
+        return true;
+    }
+
+    /**
+     * The hash of the keys of the v2 API after one of the last changes, as it was kept; without an
+     * index the current one, reckoned anew.
+     */
+    private void v2Hash(ServerRequest request, ServerResponse response) {
+        if (rejectIfOtherCluster(request, response)) {
+            return;
+        }
+        V2Store store = node.state().v2Store();
+        String indexParameter = request.query().first("index").orElse("0");
+        Optional<V2StoreHash> hash;
+        try {
+            long index = Long.parseUnsignedLong(indexParameter);
+            OptionalLong recorded = store.hash(index);
+            hash =
+                    index == 0
+                            ? Optional.of(store.hash())
+                            : recorded.isPresent()
+                                    ? Optional.of(new V2StoreHash(index, recorded.getAsLong()))
+                                    : Optional.empty();
+        } catch (NumberFormatException e) {
+            hash = Optional.empty();
+        }
+        if (hash.isEmpty()) {
+            String text = "no hash is kept for index " + indexParameter;
+            PlainResponses.sendError(request, response, Status.BAD_REQUEST_400, text);
+            return;
+        }
+        response.header(ClusterIdHeader.of(node));
+        response.header(PlainResponses.APPLICATION_JSON);
+        PlainResponses.send(request, response, json(hash.get()));
+    }
+
+    private static String json(V2StoreHash hash) {
+        return "{\"index\":%s,\"hash\":%s}"
+                .formatted(Long.toUnsignedString(hash.index()), Long.toUnsignedString(hash.hash()));
+    }
+
+    private static String json(KvHash hash) {
+        return "{\"header\":{\"revision\":%d},\"hash\":%d,\"compact_revision\":%d,\"hash_revision\":%d}"
+                .formatted(
+                        hash.revision(),
+                        Integer.toUnsignedLong(hash.hash()),
+                        hash.compactRevision(),
+                        hash.hashRevision());
+    }
+
+    /** Empty for what is none; 0, the current one, for a request that names none. */
+    private static Optional<Long> revision(ServerRequest request) {
+        String json =
+                request.query()
+                        .first("revision")
+                        .map(text -> "{\"revision\":" + text + "}")
+                        .orElseGet(() -> body(request));
+        return parseRevision(json);
+    }
+
+    /** Parses the JSON of a hash request; returns empty if it is malformed. */
+    static Optional<Long> parseRevision(String body) {
+        try {
+            JsonReader json = new JsonReader(body);
+            long revision = 0;
+            for (boolean more = json.beginObject(); more; more = json.moreFields()) {
+                if (json.name().equals("revision")) revision = Long.parseLong(json.literal());
+                else json.skip();
+            }
+            json.end();
+            return Optional.of(revision);
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static String body(ServerRequest request) {
+        if (!request.content().hasEntity()) return "";
+        try (InputStream in = request.content().inputStream()) {
+            return new String(in.readNBytes(MAX_BODY_BYTES), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

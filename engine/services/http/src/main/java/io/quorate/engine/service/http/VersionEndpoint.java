@@ -1,0 +1,36 @@
+package io.quorate.engine.service.http;
+
+import io.helidon.webserver.http.HttpRules;
+import io.helidon.webserver.http.HttpService;
+import io.helidon.webserver.http.ServerRequest;
+import io.helidon.webserver.http.ServerResponse;
+import io.quorate.api.http.server.filter.PlainResponses;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.config.ServerVersion;
+
+/** GET /version (HT-01, HT-02). */
+final class VersionEndpoint implements HttpService {
+    private final Node node;
+
+    VersionEndpoint(Node node) {
+        this.node = node;
+    }
+
+    @Override
+    public void routing(HttpRules rules) {
+        rules.any("/version", PlainResponses.getOnly(this::version));
+    }
+
+    private void version(ServerRequest request, ServerResponse response) {
+        String cluster = node.state().clusterVersion().orElse("");
+        response.header(PlainResponses.APPLICATION_JSON);
+        PlainResponses.send(
+                request,
+                response,
+                "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%s\",\"storage\":\"%s\"}"
+                        .formatted(
+                                ServerVersion.ETCD,
+                                cluster.isEmpty() ? "not_decided" : cluster,
+                                cluster.isEmpty() ? "unknown" : cluster));
+    }
+}

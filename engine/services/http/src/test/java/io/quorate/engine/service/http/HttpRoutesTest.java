@@ -1,0 +1,701 @@
+package io.quorate.engine.service.http;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.helidon.webserver.WebServer;
+import io.helidon.webserver.http.HttpRouting;
+import io.quorate.api.metrics.Counter;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.fixtures.InMemoryStorageEnv;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.state.command.AuthCommand;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.DowngradeInfo;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** The pages as probes and dashboards meet them: whole answers, as etcd 3.7.3 gives them. */
+class HttpRoutesTest {
+    private static final Map<String, String> CORS =
+            Map.of(
+                    "access-control-allow-headers", "accept, content-type, authorization",
+                    "access-control-allow-methods", "POST, GET, OPTIONS, PUT, DELETE",
+                    "access-control-allow-origin", "*");
+    private static final Map<String, String> PLAIN =
+            Map.of("content-type", "text/plain; charset=utf-8");
+    private static final Map<String, String> NO_SNIFF =
+            Map.of(
+                    "content-type", "text/plain; charset=utf-8",
+                    "x-content-type-options", "nosniff");
+    private static final String HEALTHY = "{\"health\":\"true\",\"reason\":\"\"}";
+
+    private final MetricRegistry metrics = new MetricRegistry();
+    private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    private final HttpClient client = HttpClient.newHttpClient();
+    private Node node;
+    private WebServer web;
+
+    @AfterEach
+    void stop() {
+        client.close();
+        web.stop();
+        node.close();
+        assertFalse(failure.isDone(), "the member failed");
+    }
+
+    @Test
+    @Tag("HT-01")
+    @Tag("HT-19")
+    @Tag("SD-77")
+    void versionReportsServerClusterAndStorage() throws Exception {
+        serve(single());
+        assertResponse(
+                get("/version"),
+                200,
+                Map.of("content-type", "application/json"),
+                "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%s\",\"storage\":\"%s\"}"
+                        .formatted(
+                                ServerVersion.ETCD, ServerVersion.CLUSTER, ServerVersion.CLUSTER));
+    }
+
+    @Test
+    @Tag("HT-04")
+    @Tag("HT-05")
+    @Tag("HT-09")
+    void alarmsFailHealthUnlessExcluded() throws Exception {
+        serve(single());
+        raise(6, Alarm.NOSPACE);
+        assertUnhealthy("/health", "ALARM NOSPACE");
+        assertUnhealthy("/health?serializable=true", "ALARM NOSPACE");
+        assertResponse(get("/health?exclude=NOSPACE"), 200, PLAIN, HEALTHY);
+        assertResponse(get("/readyz"), 200, NO_SNIFF, "ok\n");
+
+        raise(5, Alarm.CORRUPT);
+        raise(7, 7);
+        assertUnhealthy("/health", "ALARM NOSPACE");
+        assertUnhealthy("/health?exclude=NOSPACE&exclude=", "ALARM CORRUPT");
+        assertUnhealthy("/health?exclude=NOSPACE&exclude=CORRUPT", "ALARM UNKNOWN");
+        assertResponse(
+                get("/health?exclude=NOSPACE&exclude=CORRUPT&exclude=7"), 200, PLAIN, HEALTHY);
+        assertResponse(
+                get("/readyz"),
+                503,
+                NO_SNIFF,
+                "[-]data_corruption failed: alarm activated: CORRUPT\n"
+                        + "[+]serializable_read ok\n"
+                        + "[+]linearizable_read ok\n"
+                        + "[+]non_learner ok\n\n");
+        assertResponse(get("/readyz?exclude=data_corruption"), 200, NO_SNIFF, "ok\n");
+        assertResponse(get("/livez"), 200, NO_SNIFF, "ok\n");
+    }
+
+    private void raise(long member, int type) {
+        node.propose(new Command.RaiseAlarm(new Alarm(member, type)))
+                .orTimeout(30, TimeUnit.SECONDS)
+                .join();
+    }
+
+    private void assertUnhealthy(String path, String reason) throws Exception {
+        assertResponse(
+                get(path), 503, NO_SNIFF, "{\"health\":\"false\",\"reason\":\"" + reason + "\"}\n");
+    }
+
+    @Test
+    @Tag("HT-09")
+    @Tag("HT-10")
+    @Tag("HT-11")
+    @Tag("ME-07")
+    void stoppedMemberIsNotReady() throws Exception {
+        serve(single());
+        node.close();
+        assertResponse(
+                get("/readyz?exclude=serializable_read"),
+                503,
+                NO_SNIFF,
+                "[+]data_corruption ok\n"
+                        + "[-]linearizable_read failed: etcdserver: server stopped\n"
+                        + "[+]non_learner ok\n\n");
+        assertEquals(503, get("/readyz/linearizable_read").statusCode());
+        assertEquals(200, get("/readyz/non_learner").statusCode());
+        assertResponse(
+                get("/readyz?exclude=linearizable_read&exclude=serializable_read"),
+                200,
+                NO_SNIFF,
+                "ok\n");
+        assertResponse(
+                get("/health"),
+                503,
+                NO_SNIFF,
+                "{\"health\":\"false\",\"reason\":\"RANGE ERROR:etcdserver: server stopped\"}\n");
+        assertEquals(0, lastResult("linearizable_read"));
+        assertEquals(1, lastResult("non_learner"));
+        Counter errors =
+                metrics.counter(
+                        "etcd_server_healthchecks_total",
+                        "",
+                        "name",
+                        "linearizable_read",
+                        "status",
+                        "error",
+                        "type",
+                        "readyz");
+        assertEquals(2, errors.value());
+    }
+
+    private double lastResult(String check) {
+        return metrics.gauge("etcd_server_healthcheck", "", "name", check, "type", "readyz")
+                .value();
+    }
+
+    @Test
+    @Tag("HT-03")
+    @Tag("HT-05")
+    @Tag("ME-06")
+    void runningMemberIsHealthy() throws Exception {
+        serve(single());
+        assertResponse(get("/health"), 200, PLAIN, HEALTHY);
+        assertResponse(get("/health?exclude=NOSPACE&exclude="), 200, PLAIN, HEALTHY);
+        assertResponse(get("/health?serializable=false"), 200, PLAIN, HEALTHY);
+        assertMetric("etcd_server_health_success 3\n");
+        assertMetric("etcd_server_health_failures 0\n");
+    }
+
+    @Test
+    @Tag("HT-08")
+    @Tag("HT-09")
+    @Tag("HT-10")
+    @Tag("HT-11")
+    @Tag("HT-12")
+    void verboseListsIndividualChecks() throws Exception {
+        serve(single());
+        assertResponse(get("/livez"), 200, NO_SNIFF, "ok\n");
+        assertResponse(get("/livez?verbose"), 200, NO_SNIFF, "[+]serializable_read ok\nok\n");
+        assertResponse(get("/livez/serializable_read"), 200, NO_SNIFF, "ok\n");
+        assertResponse(get("/livez?exclude=serializable_read&verbose"), 200, NO_SNIFF, "ok\n");
+        assertResponse(
+                get("/readyz?verbose&exclude=data_corruption&exclude=nonsense"),
+                200,
+                NO_SNIFF,
+                "[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\nok\n");
+        assertResponse(
+                get("/readyz/linearizable_read?verbose"),
+                200,
+                NO_SNIFF,
+                "[+]linearizable_read ok\nok\n");
+    }
+
+    @Test
+    @Tag("HT-01")
+    @Tag("HT-07")
+    void endpointsAllowOnlyGet() throws Exception {
+        serve(single());
+        Map<String, String> headers = new TreeMap<>(NO_SNIFF);
+        headers.put("allow", "GET");
+        for (String path : List.of("/version", "/health", "/livez", "/readyz/non_learner")) {
+            for (String method : List.of("POST", "PUT", "DELETE")) {
+                assertResponse(send(method, path), 405, headers, "Method Not Allowed\n");
+            }
+            HttpResponse<String> head = send("HEAD", path);
+            assertEquals(405, head.statusCode());
+            assertEquals("19", head.headers().firstValue("content-length").orElse(""));
+        }
+    }
+
+    @Test
+    @Tag("HT-17")
+    void unknownPathReturnsNotFound() throws Exception {
+        serve(single());
+        for (String path :
+                List.of("/", "/nope", "/version/", "/health/", "/livez/nope", "/metrics/x")) {
+            assertResponse(get(path), 404, NO_SNIFF, "404 page not found\n");
+        }
+        assertResponse(send("POST", "/nope"), 404, NO_SNIFF, "404 page not found\n");
+    }
+
+    @Test
+    @Tag("HT-19")
+    void preflightReturnsCorsHeaders() throws Exception {
+        serve(single());
+        assertResponse(send("OPTIONS", "/version"), 200, Map.of(), "");
+        assertResponse(send("OPTIONS", "/nope"), 200, Map.of(), "");
+    }
+
+    @Test
+    @Tag("HT-19")
+    void onlyListedOriginsGetCorsHeaders() throws Exception {
+        serve(single(), Set.of("https://good.example"));
+        HttpResponse<String> allowedResponse =
+                client.send(
+                        request("/version").header("Origin", "https://good.example").build(),
+                        HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> deniedResponse =
+                client.send(
+                        request("/version").header("Origin", "https://bad.example").build(),
+                        HttpResponse.BodyHandlers.ofString());
+        String allowed = "access-control-allow-origin";
+        assertEquals(
+                "https://good.example", allowedResponse.headers().firstValue(allowed).orElse(""));
+        assertTrue(
+                allowedResponse.headers().firstValue("access-control-allow-methods").isPresent());
+        assertTrue(deniedResponse.headers().firstValue(allowed).isEmpty());
+        assertTrue(deniedResponse.headers().firstValue("access-control-allow-methods").isEmpty());
+        assertEquals(200, deniedResponse.statusCode());
+    }
+
+    @Test
+    @Tag("HT-13")
+    @Tag("ME-39")
+    @Tag("ME-40")
+    void metricsIncludeMemberAndProcess() throws Exception {
+        serve(single());
+        HttpResponse<String> response = get("/metrics");
+        assertEquals(200, response.statusCode());
+        assertEquals(
+                "text/plain; version=0.0.4; charset=utf-8; escaping=underscores",
+                response.headers().firstValue("content-type").orElse(""));
+        assertTrue(response.body().contains("\netcd_server_has_leader 1\n"), response.body());
+        for (String sample :
+                List.of(
+                        "os_fd_used",
+                        "os_fd_limit",
+                        "process_resident_memory_bytes",
+                        "process_virtual_memory_bytes",
+                        "process_cpu_seconds_total",
+                        "process_open_fds",
+                        "process_max_fds",
+                        "process_start_time_seconds",
+                        "jvm_threads_current",
+                        "jvm_memory_used_bytes{area=\"heap\"}")) {
+            assertTrue(value(response.body(), sample) > 0, sample);
+        }
+        double started = value(response.body(), "process_start_time_seconds") * 1000;
+        long expected = ProcessHandle.current().info().startInstant().orElseThrow().toEpochMilli();
+        assertEquals(expected, started, 60_000);
+        assertEquals(200, send("POST", "/metrics").statusCode());
+        assertEquals("", send("HEAD", "/metrics").body());
+    }
+
+    /** As etcd 3.7, whose own names would not be valid ones there. */
+    @Test
+    @Tag("HT-13")
+    void openMetricsRequestGetsTextFormat() throws Exception {
+        serve(single());
+        HttpResponse<String> response =
+                client.send(
+                        request("/metrics")
+                                .header("Accept", "application/openmetrics-text;version=1.0.0")
+                                .build(),
+                        HttpResponse.BodyHandlers.ofString());
+        assertEquals(
+                "text/plain; version=0.0.4; charset=utf-8; escaping=underscores",
+                response.headers().firstValue("content-type").orElse(""));
+        assertTrue(response.body().contains("\netcd_server_health_success 0\n"), response.body());
+    }
+
+    @Test
+    @Tag("HT-14")
+    void debugVarsReportCommandLineMemoryAndRaftStatus() throws Exception {
+        serve(single());
+        HttpResponse<String> response = get("/debug/vars");
+        assertEquals(200, response.statusCode());
+        assertEquals(
+                "application/json; charset=utf-8",
+                response.headers().firstValue("content-type").orElse(""));
+        String id = Long.toHexString(node.memberId());
+        String raft =
+                "\"raft.status\":"
+                        + " \\{\"id\":\"%1$s\",\"term\":2,\"vote\":\"%1$s\",\"commit\":\\d+,\"lead\":\"%1$s\","
+                        + "\"raftState\":\"StateLeader\",\"applied\":\\d+,\"progress\":\\{\"%1$s\":"
+                        + "\\{\"match\":\\d+,\"next\":\\d+,\"state\":\"StateReplicate\"\\}\\},\"leadtransferee\":\"0\"\\}\n"
+                        + "\\}\n";
+        String all =
+                "\\{\n\"cmdline\": \\[\".*\"\\],\n\"file_descriptor_limit\": [1-9]\\d*,\n"
+                        + "\"memstats\": \\{\"Alloc\":[1-9]\\d*,.*\\},\n"
+                        + raft.formatted(id);
+        assertTrue(response.body().matches(all), response.body());
+    }
+
+    @Test
+    @Tag("HT-20")
+    void unlistedHostIsRejected() throws Exception {
+        node = start(single());
+        HttpRouting.Builder routing = HttpRouting.builder();
+        new HttpRoutes(
+                        node,
+                        metrics,
+                        HttpRoutes.NO_ORIGINS,
+                        Set.of("db.example", "::1"),
+                        List.of("etcd"))
+                .addClientRoutes(routing);
+        listen(routing);
+        assertEquals("200", statusForHost("db.example"));
+        assertEquals("200", statusForHost("db.example:2379"));
+        assertEquals("200", statusForHost("[::1]:2379"));
+        assertEquals("421", statusForHost("127.0.0.1:" + web.port()));
+        assertEquals("421", statusForHost("evil.example"));
+    }
+
+    /** The status; the JDK's client does not let the Host header be chosen. */
+    private String statusForHost(String host) throws IOException {
+        try (Socket socket = new Socket("127.0.0.1", web.port())) {
+            socket.getOutputStream()
+                    .write(
+                            ("GET /health HTTP/1.1\r\nHost: "
+                                            + host
+                                            + "\r\nConnection: close\r\n\r\n")
+                                    .getBytes(StandardCharsets.US_ASCII));
+            socket.shutdownOutput();
+            socket.setSoTimeout(60_000);
+            String response =
+                    new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+            String status = response.split(" ", 3)[1];
+            boolean mentionsFlag = response.contains("--host-whitelist");
+            boolean cors = response.contains("Access-Control-Allow-Origin");
+            assertEquals(status.equals("421"), mentionsFlag, response);
+            assertEquals(status.equals("200"), cors, response);
+            return status;
+        }
+    }
+
+    @Test
+    @Tag("HT-22")
+    void metricsListenerServesOnlyMetricsAndHealth() throws Exception {
+        node = start(single());
+        HttpRouting.Builder routing = HttpRouting.builder();
+        new HttpRoutes(node, metrics, HttpRoutes.NO_ORIGINS).addMetricsRoutes(routing);
+        listen(routing);
+        assertEquals(200, get("/metrics").statusCode());
+        assertEquals(200, get("/health").statusCode());
+        assertEquals(200, get("/readyz").statusCode());
+        assertEquals(404, get("/version").statusCode());
+    }
+
+    private static NodeConfig single() {
+        return NodeConfig.single(
+                "default",
+                List.of("http://127.0.0.1:2379"),
+                List.of("http://127.0.0.1:2380"),
+                "etcd-cluster");
+    }
+
+    private void serve(NodeConfig config) {
+        serve(config, HttpRoutes.NO_ORIGINS);
+    }
+
+    private void serve(NodeConfig config, Set<String> corsOrigins) {
+        node = start(config);
+        HttpRouting.Builder routing = HttpRouting.builder();
+        new HttpRoutes(node, metrics, corsOrigins).addClientRoutes(routing);
+        listen(routing);
+    }
+
+    /** A peer listener: what etcd 3.7.3 answers there, and nothing of what clients ask for. */
+    @Test
+    @Tag("HT-01")
+    @Tag("PE-03")
+    @Tag("PE-07")
+    @Tag("PE-09")
+    @Tag("PE-10")
+    @Tag("PE-16")
+    void peerListenerServesOnlyPeerEndpoints() throws Exception {
+        servePeers();
+        String cluster = Long.toHexString(node.clusterId());
+        node.propose(put("k", 0)).join();
+        HttpResponse<String> hash = getWithBody("/members/hashkv", "{\"revision\":2}");
+        assertEquals(
+                "{\"header\":{\"revision\":2},\"hash\":%d,\"compact_revision\":-1,\"hash_revision\":2}"
+                        .formatted(Integer.toUnsignedLong(node.hashKv(2).hash())),
+                hash.body());
+        assertEquals("application/json", header(hash, "content-type"));
+        assertEquals(cluster, header(hash, "x-etcd-cluster-id"));
+        assertEquals(hash.body(), getWithBody("/members/hashkv", "{}").body());
+        assertEquals(hash.body(), getWithBody("/members/hashkv", "{\"revision\":0}").body());
+        assertEquals(hash.body(), get("/members/hashkv?revision=2").body());
+        assertText(400, "error unmarshalling request\n", get("/members/hashkv"));
+        assertText(400, "error unmarshalling request\n", getWithBody("/members/hashkv", "[2]"));
+        assertText(
+                400,
+                "mvcc: required revision is a future revision\n",
+                getWithBody("/members/hashkv", "{\"revision\":3}"));
+        node.propose(new Command.Compact(2, true)).join();
+        assertText(
+                400,
+                "mvcc: required revision has been compacted\n",
+                getWithBody("/members/hashkv", "{\"revision\":1}"));
+        HttpRequest.Builder otherCluster =
+                request("/members/hashkv").header("X-Etcd-Cluster-ID", "77");
+        assertText(412, "cluster ID mismatch\n", send(otherCluster.GET().build()));
+        assertEquals(405, send("POST", "/members/hashkv").statusCode());
+
+        var tree = node.state().v2Store();
+        String v2Hash =
+                "{\"index\":%d,\"hash\":%s}"
+                        .formatted(tree.index(), Long.toUnsignedString(tree.hash().hash()));
+        assertEquals(v2Hash, get("/members/hashv2").body());
+        assertEquals(v2Hash, get("/members/hashv2?index=" + tree.index()).body());
+        assertText(400, "no hash is kept for index 99\n", get("/members/hashv2?index=99"));
+        assertText(400, "no hash is kept for index x\n", get("/members/hashv2?index=x"));
+        assertEquals(405, send("POST", "/members/hashv2").statusCode());
+
+        HttpResponse<String> probe = get("/raft/probing");
+        assertTrue(
+                probe.body()
+                        .matches(
+                                "\\{\"OK\":true,\"Now\":\"\\d{4}-\\d\\d-\\d\\dT[0-9:.]+(Z|[+-]\\d\\d:\\d\\d)\"}\n"),
+                probe.body());
+        assertEquals(200, send("POST", "/raft/probing").statusCode());
+        HttpResponse<String> downgrade = get("/downgrade/enabled");
+        assertText(200, "false", downgrade);
+        assertEquals("text/plain", header(downgrade, "content-type"));
+        assertEquals(cluster, header(downgrade, "x-etcd-cluster-id"));
+        assertEquals(405, send("POST", "/downgrade/enabled").statusCode());
+        node.propose(new Command.Downgrade(new DowngradeInfo(true, "3.6.0"))).join();
+        assertText(200, "true", get("/downgrade/enabled"));
+        assertEquals(200, get("/version").statusCode());
+        for (String path :
+                List.of(
+                        "/health",
+                        "/metrics",
+                        "/livez",
+                        "/readyz",
+                        "/debug/vars",
+                        "/v2/keys",
+                        "/v3/kv/range",
+                        "/members/hashkv/",
+                        "/raft/other")) {
+            assertText(404, "404 page not found\n", get(path));
+        }
+        node.close();
+        assertText(
+                500,
+                "failed linearized read: etcdserver: server stopped\n",
+                get("/downgrade/enabled"));
+    }
+
+    /** The peer port is open to more than members, so a promotion needs what it needs elsewhere. */
+    @Test
+    @Tag("PE-02")
+    @Tag("CL-13")
+    @Tag("SE-92")
+    void promotionRequiresRootTokenWhenAuthIsEnabled() throws Exception {
+        servePeers();
+        assertText(404, "membership: ID not found\n", send("POST", "/members/promote/99"));
+        assertText(404, "member x not found in cluster\n", send("POST", "/members/promote/x"));
+        String self = Long.toUnsignedString(node.memberId());
+        assertText(
+                412,
+                "membership: can only promote a learner member\n",
+                send("POST", "/members/promote/" + self));
+        HttpResponse<String> getResponse = get("/members/promote/99");
+        assertEquals(405, getResponse.statusCode());
+        assertEquals("POST", header(getResponse, "allow"));
+
+        for (String user : List.of("root", "somebody")) {
+            node.propose(new AuthCommand.UserAdd(user, "", false)).join();
+        }
+        node.propose(new AuthCommand.UserGrantRole("root", "root")).join();
+        node.propose(new AuthCommand.Enable()).join();
+        String errorBody = "{\"message\":\"Internal Server Error\"}";
+        HttpResponse<String> anonymous = send("POST", "/members/promote/99");
+        assertText(500, errorBody, anonymous);
+        assertEquals(Long.toHexString(node.clusterId()), header(anonymous, "x-etcd-cluster-id"));
+        assertText(500, errorBody, promoteAs("unknown.1"));
+        assertText(500, errorBody, promoteAs(token("somebody")));
+        assertText(404, "membership: ID not found\n", promoteAs(token("root")));
+        assertText(404, "membership: ID not found\n", promoteAs("Bearer " + token("root")));
+    }
+
+    private HttpResponse<String> promoteAs(String token) throws Exception {
+        return send(
+                request("/members/promote/99")
+                        .header("Authorization", token)
+                        .POST(HttpRequest.BodyPublishers.noBody())
+                        .build());
+    }
+
+    private String token(String user) {
+        AuthCommand.Authenticate command = node.authentication().authenticate(user);
+        return node.authentication()
+                .token(command, (Result.Authenticated) node.propose(command).join());
+    }
+
+    private void servePeers() {
+        node = start(single());
+        HttpRouting.Builder routing = HttpRouting.builder();
+        new HttpRoutes(node, metrics, Set.of()).addPeerRoutes(routing);
+        listen(routing);
+    }
+
+    private HttpResponse<String> getWithBody(String path, String body) throws Exception {
+        return send(request(path).method("GET", HttpRequest.BodyPublishers.ofString(body)).build());
+    }
+
+    private HttpResponse<String> send(HttpRequest request) throws Exception {
+        return client.send(request, HttpResponse.BodyHandlers.ofString());
+    }
+
+    private static String header(HttpResponse<?> response, String name) {
+        return response.headers().firstValue(name).orElseThrow();
+    }
+
+    private static void assertText(int status, String text, HttpResponse<String> response) {
+        assertEquals(text, response.body());
+        assertEquals(status, response.statusCode());
+    }
+
+    /** What other members ask the leader for their clients, in the bytes of etcd's messages. */
+    @Test
+    @Tag("LE-09")
+    @Tag("LE-11")
+    @Tag("PE-08")
+    void servesForwardedLeaseRenewalsAndTtlQueries() throws Exception {
+        servePeers();
+        node.grantLease(7, 100).join();
+        HttpResponse<byte[]> renewed = post("/leases", new byte[] {8, 7});
+        assertEquals(200, renewed.statusCode());
+        assertEquals(
+                "application/protobuf", renewed.headers().firstValue("content-type").orElseThrow());
+        assertArrayEquals(new byte[] {16, 7, 24, 100}, renewed.body());
+        node.propose(put("k", 7)).join();
+        byte[] time = post("/leases/internal", new byte[] {10, 4, 8, 7, 16, 1}).body();
+        // Most of the TTL is left, and then the key.
+        assertTrue(time[7] > 40 && time[7] <= 100, Arrays.toString(time));
+        time[7] = 100;
+        assertArrayEquals(new byte[] {10, 11, 10, 0, 16, 7, 24, 100, 32, 100, 42, 1, 'k'}, time);
+        assertBytes(404, "lease not found\n", post("/leases", new byte[] {8, 6}));
+        assertBytes(404, "lease not found\n", post("/leases/internal", new byte[] {10, 2, 8, 6}));
+        assertBytes(400, "error unmarshalling request\n", post("/leases", new byte[] {8}));
+        assertBytes(413, "request body too large\n", post("/leases", new byte[(64 << 10) + 1]));
+        assertEquals(405, send("GET", "/leases").statusCode());
+    }
+
+    @Test
+    void leaseBatchReturnsTtlsInRequestOrderAndRejectsBadSizes() throws Exception {
+        servePeers();
+        node.grantLease(-2, 100).join();
+        HexFormat hex = HexFormat.of();
+        byte[] ids = hex.parseHex("0000000000000006" + "fffffffffffffffe");
+        assertEquals(
+                "0000000000000000" + "0000000000000064",
+                hex.formatHex(post("/leases/batch", ids).body()));
+        assertBytes(200, "", post("/leases/batch", new byte[0]));
+        for (int size : new int[] {7, 4097 * 8}) {
+            assertBytes(
+                    400, "error unmarshalling request\n", post("/leases/batch", new byte[size]));
+        }
+    }
+
+    private static Command put(String key, long lease) {
+        byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
+        return new Command.Put(bytes, new byte[0], lease, false, false, false);
+    }
+
+    private static void assertBytes(int status, String text, HttpResponse<byte[]> response) {
+        assertEquals(text, new String(response.body(), StandardCharsets.UTF_8));
+        assertEquals(status, response.statusCode());
+    }
+
+    private HttpResponse<byte[]> post(String path, byte[] body) throws Exception {
+        return client.send(
+                request(path).POST(HttpRequest.BodyPublishers.ofByteArray(body)).build(),
+                HttpResponse.BodyHandlers.ofByteArray());
+    }
+
+    private Node start(NodeConfig config) {
+        MemoryStorageProvider memory = new MemoryStorageProvider();
+        Node started =
+                Node.start(
+                        config,
+                        memory.openLog(new InMemoryStorageEnv()),
+                        memory.openState(new InMemoryStorageEnv()),
+                        metrics,
+                        failure::complete);
+        if (config.initialCluster().size() == 1) {
+            started.ready().orTimeout(30, TimeUnit.SECONDS).join();
+        }
+        return started;
+    }
+
+    private void listen(HttpRouting.Builder routing) {
+        web =
+                WebServer.builder()
+                        .host("127.0.0.1")
+                        .port(0)
+                        .shutdownHook(false)
+                        .routing(routing)
+                        .build()
+                        .start();
+    }
+
+    private HttpResponse<String> get(String path) throws IOException, InterruptedException {
+        return send("GET", path);
+    }
+
+    private HttpResponse<String> send(String method, String path)
+            throws IOException, InterruptedException {
+        return client.send(
+                request(path).method(method, HttpRequest.BodyPublishers.noBody()).build(),
+                HttpResponse.BodyHandlers.ofString());
+    }
+
+    private HttpRequest.Builder request(String path) {
+        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + web.port() + path))
+                .version(HttpClient.Version.HTTP_1_1);
+    }
+
+    /** All headers count but those of the connection. */
+    private static void assertResponse(
+            HttpResponse<String> response, int status, Map<String, String> headers, String body) {
+        assertEquals(body, response.body());
+        assertEquals(status, response.statusCode());
+        Map<String, String> expected = new TreeMap<>(CORS);
+        expected.putAll(headers);
+        expected.put("content-length", Integer.toString(body.length()));
+        Map<String, String> actual = new TreeMap<>();
+        response.headers().map().forEach((name, values) -> actual.put(name, values.getFirst()));
+        assertTrue(actual.remove("date") != null, "no date");
+        actual.remove("connection");
+        assertEquals(expected, actual);
+    }
+
+    private void assertMetric(String sample) throws IOException {
+        StringBuilder text = new StringBuilder();
+        metrics.writeText(text);
+        assertTrue(text.toString().contains(sample), () -> sample + " is not in\n" + text);
+    }
+
+    private static double value(String exposition, String sample) {
+        return exposition
+                .lines()
+                .filter(line -> line.startsWith(sample + " "))
+                .mapToDouble(line -> Double.parseDouble(line.substring(sample.length() + 1)))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError(sample + " is not in\n" + exposition));
+    }
+}

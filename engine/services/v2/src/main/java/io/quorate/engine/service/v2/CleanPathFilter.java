@@ -1,0 +1,53 @@
+package io.quorate.engine.service.v2;
+
+import io.quorate.api.http.HttpRequest;
+import io.quorate.api.jersey.RawRequest;
+import io.quorate.engine.service.v2.protocol.PercentEncoding;
+import io.quorate.engine.v2store.V2Path;
+
+import jakarta.ws.rs.container.ContainerRequestContext;
+import jakarta.ws.rs.container.ContainerRequestFilter;
+import jakarta.ws.rs.container.PreMatching;
+import jakarta.ws.rs.core.Response;
+
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Sends clients from paths with empty names or dots to the path that is meant, as Go's HTTP server
+ * does.
+ */
+@PreMatching
+final class CleanPathFilter implements ContainerRequestFilter {
+    private static final String HTML = "text/html; charset=utf-8";
+
+    @Override
+    public void filter(ContainerRequestContext request) {
+        HttpRequest head = RawRequest.of(request).head();
+        String path = PercentEncoding.pathBytes(head.path());
+        String clean = V2Path.clean(path);
+        String canonical = path.endsWith("/") && !clean.equals("/") ? clean + "/" : clean;
+        if (!canonical.equals(path)) {
+            request.abortWith(redirect(canonical, head.query(), head.method()));
+        }
+    }
+
+    private static Response redirect(String path, String query, String method) {
+        String target = PercentEncoding.encodePath(path);
+        String location = query.isEmpty() ? target : target + "?" + query;
+        var moved =
+                Response.status(301).header("Location", PercentEncoding.escapeNonAscii(location));
+        if (method.equals("HEAD")) {
+            moved.header("Content-Type", HTML);
+        } else if (method.equals("GET")) {
+            String link =
+                    location.replace("&", "&amp;")
+                            .replace("<", "&lt;")
+                            .replace(">", "&gt;")
+                            .replace("\"", "&#34;")
+                            .replace("'", "&#39;");
+            String html = "<a href=\"" + link + "\">Moved Permanently</a>.\n\n";
+            moved.type(HTML).entity(html.getBytes(StandardCharsets.ISO_8859_1));
+        }
+        return moved.build();
+    }
+}

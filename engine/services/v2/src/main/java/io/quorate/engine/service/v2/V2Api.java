@@ -1,0 +1,98 @@
+package io.quorate.engine.service.v2;
+
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.jersey.JerseyHandler;
+import io.quorate.api.jersey.ResourceSet;
+import io.quorate.engine.auth.Passwords;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.engine.service.v2.auth.AccountStore;
+import io.quorate.engine.service.v2.auth.AuthResource;
+import io.quorate.engine.service.v2.auth.CertificateUsers;
+import io.quorate.engine.service.v2.auth.CredentialCache;
+import io.quorate.engine.service.v2.auth.V2Authorizer;
+import io.quorate.engine.service.v2.cluster.MachinesResource;
+import io.quorate.engine.service.v2.cluster.MembersResource;
+import io.quorate.engine.service.v2.cluster.StatsResource;
+import io.quorate.engine.service.v2.keys.KeyRateLimiter;
+import io.quorate.engine.service.v2.keys.KeyService;
+import io.quorate.engine.service.v2.keys.KeysFastPath;
+import io.quorate.engine.service.v2.keys.KeysResource;
+import io.quorate.engine.service.v2.protocol.AuditFilter;
+import io.quorate.engine.service.v2.protocol.FormParameters;
+import io.quorate.engine.service.v2.protocol.JsonResponses;
+import io.quorate.engine.service.v2.protocol.LocalMember;
+
+import java.security.cert.X509Certificate;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** etcd's v2 API: the keys, members, statistics, users and roles. */
+public final class V2Api {
+    private static final String PATH = "/v2";
+
+    private V2Api() {}
+
+    /**
+     * All of it, for the connections of a listener. Its classes are loaded with the first request.
+     *
+     * @param node outlives it
+     * @param bcryptCost of passwords that are set
+     * @param certificateUser the user whom a client's certificate names; empty where it names
+     *     nobody
+     * @param policies is told of calls, and limits those about keys
+     */
+    public static HttpHandler of(
+            Node node,
+            int bcryptCost,
+            Function<X509Certificate, Optional<String>> certificateUser,
+            RequestPolicies policies) {
+        var member = new LocalMember(node, InstantSource.system());
+        return of(member, bcryptCost, new CertificateUsers(certificateUser), policies);
+    }
+
+    static HttpHandler of(
+            LocalMember member,
+            int bcryptCost,
+            CertificateUsers certificateUsers,
+            RequestPolicies policies) {
+        return new JerseyHandler(
+                PATH,
+                FormParameters.MAX_FORM_BYTES,
+                () -> resources(member, bcryptCost, certificateUsers, policies));
+    }
+
+    private static ResourceSet resources(
+            LocalMember member,
+            int bcryptCost,
+            CertificateUsers certificateUsers,
+            RequestPolicies policies) {
+        var responses = new JsonResponses(member);
+        var accounts = new AccountStore(member);
+        var passwords = new Passwords(bcryptCost);
+        var authorizer =
+                new V2Authorizer(
+                        member, accounts, new CredentialCache(passwords), certificateUsers);
+        var keys =
+                new KeyService(member, authorizer, new KeyRateLimiter(policies.limits(), member));
+        var audit = policies.audit().map(trail -> new AuditFilter(trail, member));
+        List<Object> providers = new ArrayList<>();
+        providers.add(new NoContentNegotiationFilter());
+        providers.add(new CleanPathFilter());
+        providers.add(new V2ExceptionMapper(member, responses));
+        audit.ifPresent(providers::add);
+        return new ResourceSet(
+                List.of(
+                        KeysResource.class,
+                        MembersResource.class,
+                        MachinesResource.class,
+                        StatsResource.class,
+                        AuthResource.class),
+                providers,
+                List.of(member, responses, accounts, authorizer, passwords, keys),
+                new KeysFastPath(member, keys, audit));
+    }
+}

@@ -1,0 +1,66 @@
+package io.quorate.engine.service.v2;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.engine.service.v2.keys.KeyResponse;
+import io.quorate.engine.service.v2.protocol.HttpStatusException;
+import io.quorate.engine.service.v2.protocol.JsonResponses;
+import io.quorate.engine.service.v2.protocol.KeyException;
+import io.quorate.engine.service.v2.protocol.LocalMember;
+
+import jakarta.ws.rs.NotAllowedException;
+import jakarta.ws.rs.WebApplicationException;
+import jakarta.ws.rs.core.Response;
+import jakarta.ws.rs.ext.ExceptionMapper;
+
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Turns whatever a resource throws into etcd's answers. */
+final class V2ExceptionMapper implements ExceptionMapper<Throwable> {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v2");
+
+    private final LocalMember member;
+    private final JsonResponses responses;
+
+    V2ExceptionMapper(LocalMember member, JsonResponses responses) {
+        this.member = member;
+        this.responses = responses;
+    }
+
+    @Override
+    public Response toResponse(Throwable thrown) {
+        return switch (thrown) {
+            case KeyException failure -> KeyResponse.of(failure).toJaxRs(member).build();
+            case HttpStatusException failure ->
+                    responses.error(failure.status, failure.getMessage());
+            case NotAllowedException other -> notAllowed(other.getResponse().getAllowedMethods());
+            case WebApplicationException other -> plain(404, "404 page not found").build();
+            default -> {
+                LOG.log(
+                        Level.WARNING,
+                        "failed to serve a request of the v2 API",
+                        LogFields.of("error", String.valueOf(thrown.getMessage())));
+                yield responses.error(500, "Internal Server Error");
+            }
+        };
+    }
+
+    private static Response notAllowed(Set<String> allowed) {
+        // What can be got is answered to HEAD, though Jersey does not say so.
+        String methods =
+                Stream.of("HEAD", "GET", "PUT", "POST", "DELETE")
+                        .filter(method -> allowed.contains(method.replace("HEAD", "GET")))
+                        .collect(Collectors.joining(","));
+        return plain(405, "Method Not Allowed").header("Allow", methods).build();
+    }
+
+    private static Response.ResponseBuilder plain(int status, String text) {
+        return Response.status(status)
+                .type("text/plain; charset=utf-8")
+                .header("X-Content-Type-Options", "nosniff")
+                .entity((text + "\n").getBytes(StandardCharsets.UTF_8));
+    }
+}

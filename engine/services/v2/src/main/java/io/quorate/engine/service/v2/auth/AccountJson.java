@@ -1,0 +1,208 @@
+package io.quorate.engine.service.v2.auth;
+
+import io.quorate.api.common.JsonReader;
+import io.quorate.api.common.JsonWriter;
+import io.quorate.engine.state.model.Caller;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Users and roles as etcd writes them, in the tree and to clients. */
+public final class AccountJson {
+    /** No client can forge it: an unmarked account ends with an array or an object. */
+    private static final String V3_AUTH_MARK = ",\"v3Auth\":true}";
+
+    private AccountJson() {}
+
+    /**
+     * What a client sends about a user. Fields that are missing are empty.
+     *
+     * @param roles of a new user
+     * @param grant roles that it gets
+     * @param revoke roles that it loses
+     */
+    record UserChange(
+            String name,
+            String password,
+            List<String> roles,
+            List<String> grant,
+            List<String> revoke) {}
+
+    /** As {@link UserChange}, of a role. */
+    record RoleChange(String name, Patterns permissions, Patterns grant, Patterns revoke) {}
+
+    record Patterns(List<String> read, List<String> write) {
+        static final Patterns NONE = new Patterns(List.of(), List.of());
+
+        boolean isEmpty() {
+            return read.isEmpty() && write.isEmpty();
+        }
+    }
+
+    /**
+     * @throws IllegalArgumentException for what is no such JSON
+     */
+    static UserChange parseUserChange(String text) {
+        JsonReader json = new JsonReader(text);
+        String name = "";
+        String password = "";
+        List<String> roles = List.of();
+        List<String> grant = List.of();
+        List<String> revoke = List.of();
+        for (boolean more = json.beginObject(); more; more = json.moreFields()) {
+            switch (json.name()) {
+                case "user" -> name = json.string();
+                case "password" -> password = json.string();
+                case "roles" -> roles = strings(json);
+                case "grant" -> grant = strings(json);
+                case "revoke" -> revoke = strings(json);
+                default -> json.skip();
+            }
+        }
+        return new UserChange(name, password, roles, grant, revoke);
+    }
+
+    /** As {@link #parseUserChange}. */
+    static RoleChange parseRoleChange(String text) {
+        JsonReader json = new JsonReader(text);
+        String name = "";
+        Patterns permissions = Patterns.NONE;
+        Patterns grant = Patterns.NONE;
+        Patterns revoke = Patterns.NONE;
+        for (boolean more = json.beginObject(); more; more = json.moreFields()) {
+            switch (json.name()) {
+                case "role" -> name = json.string();
+                case "permissions" -> permissions = permissions(json);
+                case "grant" -> grant = permissions(json);
+                case "revoke" -> revoke = permissions(json);
+                default -> json.skip();
+            }
+        }
+        return new RoleChange(name, permissions, grant, revoke);
+    }
+
+    private static Patterns permissions(JsonReader json) {
+        if (isNull(json)) {
+            return Patterns.NONE;
+        }
+        Patterns keys = Patterns.NONE;
+        for (boolean more = json.beginObject(); more; more = json.moreFields()) {
+            if (json.name().equals("kv")) {
+                keys = patterns(json);
+            } else {
+                json.skip();
+            }
+        }
+        return keys;
+    }
+
+    private static Patterns patterns(JsonReader json) {
+        List<String> read = List.of();
+        List<String> write = List.of();
+        for (boolean more = json.beginObject(); more; more = json.moreFields()) {
+            switch (json.name()) {
+                case "read" -> read = strings(json);
+                case "write" -> write = strings(json);
+                default -> json.skip();
+            }
+        }
+        return new Patterns(read, write);
+    }
+
+    private static List<String> strings(JsonReader json) {
+        if (isNull(json)) {
+            return List.of();
+        }
+        List<String> values = new ArrayList<>();
+        for (boolean more = json.beginArray(); more; more = json.moreElements()) {
+            values.add(json.string());
+        }
+        return values;
+    }
+
+    private static boolean isNull(JsonReader json) {
+        return json.kind() == JsonReader.Kind.LITERAL && json.literal().equals("null");
+    }
+
+    /** A user as it is kept, where the password is its hash. */
+    public static V2User parseUser(String text) {
+        UserChange stored = parseUserChange(text);
+        boolean root = stored.name().equals(V2Role.ROOT_NAME);
+        return new V2User(
+                stored.name(),
+                stored.password(),
+                root ? List.of(V2Role.ROOT_NAME) : stored.roles());
+    }
+
+    public static V2Role parseRole(String text) {
+        RoleChange stored = parseRoleChange(text);
+        return new V2Role(stored.name(), stored.permissions().read(), stored.permissions().write());
+    }
+
+    /** As it is kept. */
+    public static String toJson(V2User user) {
+        JsonWriter json = JsonWriter.goCompatible().beginObject().name("user").value(user.name());
+        json.name("password").value(user.hash()).name("roles");
+        strings(user.roles(), json);
+        return json.endObject().toString();
+    }
+
+    /** As it is kept, and as clients see it. */
+    public static String toJson(V2Role role) {
+        JsonWriter json = JsonWriter.goCompatible();
+        write(role, json);
+        return json.toString();
+    }
+
+    /**
+     * Marks a stored account if its writer was authenticated under v3 auth. etcd ignores the field.
+     * While v3 auth is off, the account is stored as etcd stores it.
+     */
+    static String markIfV3Auth(Caller caller, String account) {
+        if (caller.equals(Caller.ANONYMOUS)) return account;
+        return account.substring(0, account.length() - 1) + V3_AUTH_MARK;
+    }
+
+    /** Returns whether {@link #markIfV3Auth} has marked a stored account. */
+    static boolean isWrittenUnderV3Auth(String account) {
+        return account.endsWith(V3_AUTH_MARK);
+    }
+
+    /** A user with the names of its roles, as it is answered to a change. */
+    static String changeResponse(V2User user, boolean created) {
+        JsonWriter json = JsonWriter.goCompatible().beginObject().name("user").value(user.name());
+        json.name("roles");
+        if (created && user.roles().isEmpty()) {
+            json.nullValue();
+        } else {
+            strings(user.roles(), json);
+        }
+        return json.endObject().toString();
+    }
+
+    /** A user with all of its roles. */
+    static void write(V2User user, List<V2Role> roles, JsonWriter json) {
+        json.beginObject().name("user").value(user.name());
+        if (!roles.isEmpty()) {
+            json.name("roles").beginArray();
+            roles.forEach(role -> write(role, json));
+            json.endArray();
+        }
+        json.endObject();
+    }
+
+    static void write(V2Role role, JsonWriter json) {
+        json.beginObject().name("role").value(role.name());
+        json.name("permissions").beginObject().name("kv").beginObject().name("read");
+        strings(role.read(), json);
+        json.name("write");
+        strings(role.write(), json);
+        json.endObject().endObject().endObject();
+    }
+
+    private static void strings(List<String> values, JsonWriter json) {
+        json.beginArray();
+        values.forEach(json::value);
+        json.endArray();
+    }
+}

@@ -1,0 +1,294 @@
+package io.quorate.engine.service.v2.auth;
+
+import io.quorate.engine.service.v2.protocol.HttpStatusException;
+import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.v2store.V2Command;
+import io.quorate.engine.v2store.V2Command.Precondition;
+import io.quorate.engine.v2store.V2Node;
+import io.quorate.engine.v2store.V2Result;
+import io.quorate.engine.v2store.V2Result.Found;
+import io.quorate.engine.v2store.V2Result.Rejection;
+import io.quorate.engine.v2store.V2Store;
+import io.quorate.engine.v2store.V2StoreEvent;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+
+/**
+ * The users and roles of the v2 API, in the tree beside the keys, where etcd keeps them and in its
+ * form: {@code /2/users/NAME}, {@code /2/roles/NAME}, {@code /2/enabled}. Any thread.
+ *
+ * <p>While v3 auth is on, an account is <em>active</em> only if it was created since v3 auth was
+ * last enabled. The index of its last write shows that. The state lacks the index to compare with
+ * if etcd or an earlier release enabled auth, so accounts written under v3 auth are also marked.
+ *
+ * <p>Changes throw a {@link HttpStatusException} in etcd's words when they are refused.
+ */
+public final class AccountStore {
+    private static final String USERS = V2Store.AUTH_ROOT + "/users/";
+    private static final String ROLES = V2Store.AUTH_ROOT + "/roles/";
+    private static final String ENABLED = V2Store.AUTH_ROOT + "/enabled";
+
+    private final LocalMember member;
+
+    public AccountStore(LocalMember member) {
+        this.member = member;
+    }
+
+    /** Whether clients need rights. */
+    boolean enabled() {
+        return file(ENABLED).filter(file -> file.value().equals("true")).isPresent();
+    }
+
+    Optional<V2User> user(String name) {
+        return account(USERS, name).map(file -> AccountJson.parseUser(file.value()));
+    }
+
+    /** Returns the user, unless it is missing or inactive. */
+    Optional<V2User> activeUser(String name) {
+        return account(USERS, name)
+                .filter(this::isActive)
+                .map(file -> AccountJson.parseUser(file.value()));
+    }
+
+    /** Returns the roles of a user, without missing and inactive ones. */
+    List<V2Role> activeRoles(V2User user) {
+        return user.roles().stream().map(this::activeRole).flatMap(Optional::stream).toList();
+    }
+
+    private Optional<V2Role> activeRole(String name) {
+        return name.equals(V2Role.ROOT_NAME)
+                ? Optional.of(V2Role.ROOT)
+                : account(ROLES, name)
+                        .filter(this::isActive)
+                        .map(file -> AccountJson.parseRole(file.value()));
+    }
+
+    private boolean isActive(V2Node.File account) {
+        StateMachine state = member.node().state();
+        return !state.auth().enabled()
+                || AccountJson.isWrittenUnderV3Auth(account.value())
+                        && account.modifiedIndex() > state.v2IndexAtAuthEnable();
+    }
+
+    /** A name is one path segment; with any other, the lookup would leave the directory. */
+    private Optional<V2Node.File> account(String directory, String name) {
+        return name.contains("/") ? Optional.empty() : file(directory + name);
+    }
+
+    /** By name. */
+    List<V2User> users() {
+        return readAll(USERS, AccountJson::parseUser);
+    }
+
+    Optional<V2Role> role(String name) {
+        return name.equals(V2Role.ROOT_NAME)
+                ? Optional.of(V2Role.ROOT)
+                : account(ROLES, name).map(file -> AccountJson.parseRole(file.value()));
+    }
+
+    /** By name, with the one that nobody made. */
+    List<V2Role> roles() {
+        List<V2Role> roles = readAll(ROLES, AccountJson::parseRole);
+        roles.add(V2Role.ROOT);
+        roles.sort(Comparator.comparing(V2Role::name));
+        return roles;
+    }
+
+    /** Those that a user has and that are there. */
+    List<V2Role> roles(V2User user) {
+        return user.roles().stream().map(this::role).flatMap(Optional::stream).toList();
+    }
+
+    /** What clients may who do not say who they are. */
+    List<V2Role> guestRoles() {
+        return role(V2Role.GUEST_NAME).stream().toList();
+    }
+
+    private Optional<V2Node.File> file(String path) {
+        return member.store().peek(path) instanceof Found found
+                        && found.node() instanceof V2Node.File file
+                ? Optional.of(file)
+                : Optional.empty();
+    }
+
+    private <T> List<T> readAll(String directory, Function<String, T> reader) {
+        List<T> accounts = new ArrayList<>();
+        if (member.store().peek(directory) instanceof Found found
+                && found.node() instanceof V2Node.Directory listing) {
+            listing.children()
+                    .forEach((name, node) -> {
+                        if (node instanceof V2Node.File file) {
+                            accounts.add(reader.apply(file.value()));
+                        }
+                    });
+        }
+        return accounts;
+    }
+
+    void create(V2User user, Caller caller) {
+        requireValidName(user.name());
+        create(
+                USERS + user.name(),
+                AccountJson.toJson(user),
+                "User " + user.name() + " already exists.",
+                caller);
+    }
+
+    void create(V2Role role, Caller caller) {
+        requireNotRoot(role.name());
+        requireValidName(role.name());
+        create(
+                ROLES + role.name(),
+                AccountJson.toJson(role),
+                "Role " + role.name() + " already exists.",
+                caller);
+    }
+
+    private void create(String path, String value, String errorMessage, Caller caller) {
+        createDirectories(caller);
+        String stored = AccountJson.markIfV3Auth(caller, value);
+        V2Result result = member.apply(createCommand(path, stored, false), caller);
+        if (result instanceof Rejection) {
+            throw authError(409, errorMessage);
+        }
+    }
+
+    /** What etcd makes with the first user or role. */
+    private void createDirectories(Caller caller) {
+        if (file(ENABLED).isPresent()) {
+            return;
+        }
+        for (String directory : List.of(V2Store.AUTH_ROOT, USERS, ROLES)) {
+            member.apply(createCommand(directory, "", true), caller);
+        }
+        member.apply(createCommand(ENABLED, "false", false), caller);
+    }
+
+    private V2Command createCommand(String path, String value, boolean directory) {
+        return new V2Command.Create(path, value, directory, false, 0, member.epochNanos());
+    }
+
+    /**
+     * Changes a user, whatever others do meanwhile.
+     *
+     * @param change may refuse it
+     */
+    V2User updateUser(String name, UnaryOperator<V2User> change, Caller caller) {
+        return update(
+                USERS + name,
+                "User " + name + " doesn't exist.",
+                value -> change.apply(AccountJson.parseUser(value)),
+                AccountJson::toJson,
+                caller);
+    }
+
+    /** As {@link #updateUser}. */
+    V2Role updateRole(String name, UnaryOperator<V2Role> change, Caller caller) {
+        requireNotRoot(name);
+        return update(
+                ROLES + name,
+                "Role " + name + " doesn't exist.",
+                value -> change.apply(AccountJson.parseRole(value)),
+                AccountJson::toJson,
+                caller);
+    }
+
+    private <T> T update(
+            String path,
+            String errorMessage,
+            Function<String, T> change,
+            Function<T, String> writer,
+            Caller caller) {
+        while (true) {
+            member.awaitLinearizable();
+            V2Node.File old = file(path).orElseThrow(() -> authError(404, errorMessage));
+            if (!isActive(old)) {
+                // An update would activate a password or permissions that anybody may have set.
+                throw authError(
+                        409,
+                        "this account was created before v3 auth was enabled and grants nothing;"
+                                + " delete it and create it again");
+            }
+            T changed = change.apply(old.value());
+            V2Result result =
+                    member.apply(
+                            new V2Command.CompareAndSwap(
+                                    path,
+                                    new Precondition("", old.modifiedIndex()),
+                                    AccountJson.markIfV3Auth(caller, writer.apply(changed)),
+                                    0,
+                                    false,
+                                    member.epochNanos()),
+                            caller);
+            if (result instanceof V2StoreEvent) {
+                return changed;
+            }
+        }
+    }
+
+    void deleteUser(String name, Caller caller) {
+        if (enabled() && name.equals(V2Role.ROOT_NAME)) {
+            throw authError(403, "Cannot delete root user while auth is enabled.");
+        }
+        delete(USERS + name, "User " + name + " does not exist", caller);
+    }
+
+    void deleteRole(String name, Caller caller) {
+        requireNotRoot(name);
+        delete(ROLES + name, "Role " + name + " doesn't exist.", caller);
+    }
+
+    private void delete(String path, String errorMessage, Caller caller) {
+        var delete = V2Command.delete(path, false, false, Precondition.NONE, member.epochNanos());
+        if (member.apply(delete, caller) instanceof Rejection) {
+            throw authError(404, errorMessage);
+        }
+    }
+
+    /** From now on clients need rights; all have them until the role guest is changed. */
+    void enable(Caller caller) {
+        if (enabled()) {
+            throw authError(409, "already enabled");
+        }
+        if (user(V2Role.ROOT_NAME).isEmpty()) {
+            throw authError(409, "No root user available, please create one");
+        }
+        if (role(V2Role.GUEST_NAME).isEmpty()) {
+            create(V2Role.GUEST, caller);
+        }
+        setEnabled("true", caller);
+    }
+
+    void disable(Caller caller) {
+        if (!enabled()) {
+            throw authError(409, "already disabled");
+        }
+        setEnabled("false", caller);
+    }
+
+    private void setEnabled(String value, Caller caller) {
+        member.apply(new V2Command.Update(ENABLED, value, 0, false, member.epochNanos()), caller);
+    }
+
+    private static void requireValidName(String name) {
+        if (name.contains("/")) throw authError(400, "a name must not contain a slash");
+    }
+
+    private static void requireNotRoot(String role) {
+        if (role.equals(V2Role.ROOT_NAME)) {
+            throw authError(403, "Cannot modify role root: is root role.");
+        }
+    }
+
+    /** With the word that etcd puts before what concerns users and roles. */
+    static HttpStatusException authError(int status, String message) {
+        return new HttpStatusException(status, "auth: " + message);
+    }
+}

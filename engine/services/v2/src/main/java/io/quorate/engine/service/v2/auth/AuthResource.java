@@ -1,0 +1,220 @@
+package io.quorate.engine.service.v2.auth;
+
+import io.quorate.api.common.JsonWriter;
+import io.quorate.engine.auth.Passwords;
+import io.quorate.engine.service.v2.auth.AccountJson.RoleChange;
+import io.quorate.engine.service.v2.auth.AccountJson.UserChange;
+import io.quorate.engine.service.v2.protocol.HttpStatusException;
+import io.quorate.engine.service.v2.protocol.JsonResponses;
+import io.quorate.engine.state.model.Caller;
+
+import jakarta.inject.Inject;
+import jakarta.ws.rs.DELETE;
+import jakarta.ws.rs.GET;
+import jakarta.ws.rs.PUT;
+import jakarta.ws.rs.Path;
+import jakarta.ws.rs.PathParam;
+import jakarta.ws.rs.container.ContainerRequestContext;
+import jakarta.ws.rs.core.Context;
+import jakarta.ws.rs.core.Response;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+
+/** The users and roles of the v2 API, and whether they count. */
+@Path("/v2/auth")
+public final class AuthResource {
+    private final JsonResponses responses;
+    private final V2Authorizer authorizer;
+    private final AccountStore accounts;
+    private final Passwords passwords;
+
+    @Inject
+    AuthResource(
+            JsonResponses responses,
+            V2Authorizer authorizer,
+            AccountStore accounts,
+            Passwords passwords) {
+        this.responses = responses;
+        this.authorizer = authorizer;
+        this.accounts = accounts;
+        this.passwords = passwords;
+    }
+
+    /** Tells whether clients need rights. */
+    @GET
+    @Path("enable")
+    public Response enabled(@Context ContainerRequestContext request) {
+        authorizer.authorizeClusterRead(request);
+        JsonWriter json = JsonWriter.goCompatible().beginObject();
+        return responses.jsonLine(200, json.name("enabled").value(accounts.enabled()).endObject());
+    }
+
+    /** From now on clients need rights. */
+    @PUT
+    @Path("enable")
+    public Response enable(@Context ContainerRequestContext request) {
+        accounts.enable(authorizer.authorizeAdmin(request));
+        return responses.empty(200);
+    }
+
+    /** From now on clients need no rights. */
+    @DELETE
+    @Path("enable")
+    public Response disable(@Context ContainerRequestContext request) {
+        accounts.disable(authorizer.authorizeAdmin(request));
+        return responses.empty(200);
+    }
+
+    /** Lists the users with their roles. */
+    @GET
+    @Path("users")
+    public Response users(@Context ContainerRequestContext request) {
+        authorizer.authorizeAdmin(request);
+        List<V2User> users = accounts.users();
+        JsonWriter json = JsonWriter.goCompatible().beginObject().name("users");
+        if (users.isEmpty()) {
+            json.nullValue();
+        } else {
+            json.beginArray();
+            users.forEach(user -> AccountJson.write(user, accounts.roles(user), json));
+            json.endArray();
+        }
+        return responses.jsonLine(200, json.endObject());
+    }
+
+    /** Tells a user with its roles. */
+    @GET
+    @Path("users/{name}")
+    public Response user(@Context ContainerRequestContext request, @PathParam("name") String name) {
+        authorizer.authorizeAdmin(request);
+        V2User user =
+                accounts.user(name)
+                        .orElseThrow(() ->
+                                AccountStore.authError(404, "User " + name + " does not exist."));
+        JsonWriter json = JsonWriter.goCompatible();
+        AccountJson.write(user, accounts.roles(user), json);
+        return responses.jsonLine(200, json);
+    }
+
+    /** Makes a user, or changes its password and its roles. */
+    @PUT
+    @Path("users/{name}")
+    public Response putUser(
+            @Context ContainerRequestContext request, @PathParam("name") String name) {
+        Caller caller = authorizer.authorizeAdmin(request);
+        UserChange change = responses.readBody(request, AccountJson::parseUserChange);
+        if (!change.name().equals(name)) {
+            throw new HttpStatusException(400, "User JSON name does not match the name in the URL");
+        }
+        boolean grants = !change.grant().isEmpty() || !change.revoke().isEmpty();
+        if (grants && !change.roles().isEmpty()) {
+            throw new HttpStatusException(400, "User JSON contains both roles and grant/revoke");
+        }
+        boolean isCreate = !grants && (!change.roles().isEmpty() || accounts.user(name).isEmpty());
+        V2User user = isCreate ? create(change, caller) : update(change, caller);
+        // etcd takes a user that comes with its roles for one that was there.
+        int status = isCreate && change.roles().isEmpty() ? 201 : 200;
+        return responses.jsonLine(status, AccountJson.changeResponse(user, isCreate));
+    }
+
+    private V2User create(UserChange change, Caller caller) {
+        String name = change.name();
+        if (change.password().isEmpty()) {
+            throw AccountStore.authError(
+                    400, "Cannot create user " + name + " with an empty password");
+        }
+        boolean root = name.equals(V2Role.ROOT_NAME);
+        List<String> roles = root ? List.of(V2Role.ROOT_NAME) : change.roles();
+        V2User user = new V2User(name, hash(change.password()), roles);
+        accounts.create(user, caller);
+        return user;
+    }
+
+    private V2User update(UserChange change, Caller caller) {
+        boolean keepPassword = change.password().isEmpty();
+        String hash = keepPassword ? "" : hash(change.password());
+        return accounts.updateUser(
+                change.name(),
+                old -> {
+                    List<String> roles = Grants.applyToUser(old, change);
+                    if (keepPassword && roles.equals(old.roles())) {
+                        throw AccountStore.authError(
+                                400,
+                                "User not updated. Use grant/revoke/password to update the user.");
+                    }
+                    return new V2User(old.name(), keepPassword ? old.hash() : hash, roles);
+                },
+                caller);
+    }
+
+    private String hash(String password) {
+        byte[] hash = Base64.getDecoder().decode(passwords.hash(password));
+        return new String(hash, StandardCharsets.US_ASCII);
+    }
+
+    /** Removes a user. */
+    @DELETE
+    @Path("users/{name}")
+    public Response deleteUser(
+            @Context ContainerRequestContext request, @PathParam("name") String name) {
+        accounts.deleteUser(name, authorizer.authorizeAdmin(request));
+        return responses.empty(200);
+    }
+
+    /** Lists the roles with what they permit. */
+    @GET
+    @Path("roles")
+    public Response roles(@Context ContainerRequestContext request) {
+        authorizer.authorizeAdmin(request);
+        JsonWriter json = JsonWriter.goCompatible().beginObject().name("roles").beginArray();
+        accounts.roles().forEach(role -> AccountJson.write(role, json));
+        return responses.jsonLine(200, json.endArray().endObject());
+    }
+
+    /** Tells what a role permits. */
+    @GET
+    @Path("roles/{name}")
+    public Response role(@Context ContainerRequestContext request, @PathParam("name") String name) {
+        authorizer.authorizeAdmin(request);
+        V2Role role =
+                accounts.role(name)
+                        .orElseThrow(() ->
+                                AccountStore.authError(404, "Role " + name + " does not exist."));
+        return responses.jsonLine(200, AccountJson.toJson(role));
+    }
+
+    /** Makes a role, or changes what it permits. */
+    @PUT
+    @Path("roles/{name}")
+    public Response putRole(
+            @Context ContainerRequestContext request, @PathParam("name") String name) {
+        Caller caller = authorizer.authorizeAdmin(request);
+        RoleChange change = responses.readBody(request, AccountJson::parseRoleChange);
+        if (!change.name().equals(name)) {
+            throw new HttpStatusException(400, "Role JSON name does not match the name in the URL");
+        }
+        if (change.grant().isEmpty() && change.revoke().isEmpty()) {
+            V2Role role =
+                    new V2Role(name, change.permissions().read(), change.permissions().write());
+            accounts.create(role, caller);
+            return responses.jsonLine(201, AccountJson.toJson(role));
+        }
+        if (!change.permissions().isEmpty()) {
+            throw new HttpStatusException(
+                    400, "Role JSON contains both permissions and grant/revoke");
+        }
+        V2Role role = accounts.updateRole(name, old -> Grants.applyToRole(old, change), caller);
+        return responses.jsonLine(200, AccountJson.toJson(role));
+    }
+
+    /** Removes a role. */
+    @DELETE
+    @Path("roles/{name}")
+    public Response deleteRole(
+            @Context ContainerRequestContext request, @PathParam("name") String name) {
+        accounts.deleteRole(name, authorizer.authorizeAdmin(request));
+        return responses.empty(200);
+    }
+}

@@ -1,0 +1,19 @@
+package io.quorate.engine.service.v2.auth;
+
+import io.quorate.engine.service.v2.protocol.V2Call;
+
+import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** The names of clients that show a certificate, where that counts. */
+public record CertificateUsers(Function<X509Certificate, Optional<String>> mapper) {
+    Optional<String> of(V2Call call) {
+        List<Certificate> chain = call.certificates();
+        return !chain.isEmpty() && chain.getFirst() instanceof X509Certificate leaf
+                ? mapper.apply(leaf)
+                : Optional.empty();
+    }
+}

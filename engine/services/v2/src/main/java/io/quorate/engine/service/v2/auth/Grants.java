@@ -1,0 +1,68 @@
+package io.quorate.engine.service.v2.auth;
+
+import io.quorate.engine.service.v2.auth.AccountJson.RoleChange;
+import io.quorate.engine.service.v2.auth.AccountJson.UserChange;
+import io.quorate.engine.service.v2.protocol.HttpStatusException;
+
+import java.util.List;
+import java.util.TreeSet;
+
+/** What users and roles have after they were given something and lost something. */
+final class Grants {
+    private Grants() {}
+
+    /**
+     * @throws HttpStatusException for a role that the user has already, or has not
+     */
+    static List<String> applyToUser(V2User user, UserChange change) {
+        TreeSet<String> roles = new TreeSet<>(user.roles());
+        for (String role : change.grant()) {
+            if (!roles.add(role)) {
+                throw conflict("Granting duplicate role " + role + " for user " + user.name());
+            }
+        }
+        for (String role : change.revoke()) {
+            if (!roles.remove(role)) {
+                throw conflict("Revoking ungranted role " + role + " for user " + user.name());
+            }
+        }
+        return List.copyOf(roles);
+    }
+
+    /**
+     * @throws HttpStatusException for a pattern that the role has already, or when nothing changes
+     */
+    static V2Role applyToRole(V2Role role, RoleChange change) {
+        V2Role changed =
+                new V2Role(
+                        role.name(),
+                        patterns(
+                                "read", role.read(), change.grant().read(), change.revoke().read()),
+                        patterns(
+                                "write",
+                                role.write(),
+                                change.grant().write(),
+                                change.revoke().write()));
+        if (changed.equals(role)) {
+            throw AccountStore.authError(
+                    400, "Role not updated. Use grant/revoke to update the role.");
+        }
+        return changed;
+    }
+
+    private static List<String> patterns(
+            String kind, List<String> old, List<String> granted, List<String> revoked) {
+        TreeSet<String> patterns = new TreeSet<>(old);
+        for (String pattern : granted) {
+            if (!patterns.add(pattern)) {
+                throw conflict("Granting duplicate " + kind + " permission " + pattern);
+            }
+        }
+        revoked.forEach(patterns::remove);
+        return List.copyOf(patterns);
+    }
+
+    private static HttpStatusException conflict(String message) {
+        return AccountStore.authError(409, message);
+    }
+}

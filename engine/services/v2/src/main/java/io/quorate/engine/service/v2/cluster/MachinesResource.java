@@ -1,0 +1,38 @@
+package io.quorate.engine.service.v2.cluster;
+
+import io.quorate.engine.service.v2.auth.V2Authorizer;
+import io.quorate.engine.service.v2.protocol.LocalMember;
+
+import jakarta.inject.Inject;
+import jakarta.ws.rs.GET;
+import jakarta.ws.rs.Path;
+import jakarta.ws.rs.container.ContainerRequestContext;
+import jakarta.ws.rs.core.Context;
+import jakarta.ws.rs.core.Response;
+
+import java.util.stream.Collectors;
+
+/** Where clients find the members. */
+@Path("/v2/machines")
+public final class MachinesResource {
+    private final LocalMember member;
+    private final V2Authorizer authorizer;
+
+    @Inject
+    MachinesResource(LocalMember member, V2Authorizer authorizer) {
+        this.member = member;
+        this.authorizer = authorizer;
+    }
+
+    /** Lists the client URLs of all members in one line of text. */
+    @GET
+    public Response list(@Context ContainerRequestContext request) {
+        authorizer.authorizeClusterRead(request);
+        String urls =
+                member.node().state().members().stream()
+                        .flatMap(member -> member.clientUrls().stream())
+                        .sorted()
+                        .collect(Collectors.joining(", "));
+        return Response.ok(urls, "text/plain; charset=utf-8").build();
+    }
+}

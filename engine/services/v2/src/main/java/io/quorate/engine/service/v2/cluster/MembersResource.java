@@ -1,0 +1,182 @@
+package io.quorate.engine.service.v2.cluster;
+
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.JsonReader;
+import io.quorate.api.common.JsonWriter;
+import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.service.v2.auth.V2Authorizer;
+import io.quorate.engine.service.v2.protocol.HttpStatusException;
+import io.quorate.engine.service.v2.protocol.JsonResponses;
+import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.V2Call;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.RequestValidator;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.Member;
+
+import jakarta.inject.Inject;
+import jakarta.ws.rs.DELETE;
+import jakarta.ws.rs.GET;
+import jakarta.ws.rs.POST;
+import jakarta.ws.rs.PUT;
+import jakarta.ws.rs.Path;
+import jakarta.ws.rs.PathParam;
+import jakarta.ws.rs.container.ContainerRequestContext;
+import jakarta.ws.rs.core.Context;
+import jakarta.ws.rs.core.Response;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** The members of the cluster. */
+@Path("/v2/members")
+public final class MembersResource {
+    private static final String JSON = "application/json";
+
+    private final LocalMember local;
+    private final JsonResponses responses;
+    private final V2Authorizer authorizer;
+
+    @Inject
+    MembersResource(LocalMember local, JsonResponses responses, V2Authorizer authorizer) {
+        this.local = local;
+        this.responses = responses;
+        this.authorizer = authorizer;
+    }
+
+    /** Lists them. */
+    @GET
+    public Response list(@Context ContainerRequestContext request) {
+        authorizer.authorizeClusterRead(request);
+        JsonWriter json = JsonWriter.goCompatible().beginObject().name("members").beginArray();
+        local.node().state().members().forEach(member -> write(member, json));
+        return responses.jsonLine(200, json.endArray().endObject());
+    }
+
+    /** Tells the leader. */
+    @GET
+    @Path("leader")
+    public Response leader(@Context ContainerRequestContext request) {
+        authorizer.authorizeClusterRead(request);
+        Member leader =
+                member(local.node().leader())
+                        .orElseThrow(() -> new HttpStatusException(503, "During election"));
+        JsonWriter json = JsonWriter.goCompatible();
+        write(leader, json);
+        return responses.jsonLine(200, json);
+    }
+
+    /** A member is found in the list only, as in etcd. */
+    @GET
+    @Path("{other}")
+    public Response getMember() {
+        throw new HttpStatusException(404, "Not found");
+    }
+
+    private Optional<Member> member(long id) {
+        return local.node().state().members().stream()
+                .filter(member -> member.id() == id)
+                .findAny();
+    }
+
+    private static void write(Member member, JsonWriter json) {
+        json.beginObject().name("id").value(Long.toHexString(member.id()));
+        json.name("name").value(member.name());
+        json.name("peerURLs").beginArray();
+        member.peerUrls().forEach(json::value);
+        json.endArray().name("clientURLs").beginArray();
+        member.clientUrls().forEach(json::value);
+        json.endArray().endObject();
+    }
+
+    /** Adds a member, which is to be started afterwards. */
+    @POST
+    public Response add(@Context ContainerRequestContext request) {
+        authorizer.authorizeAdmin(request);
+        List<String> urls = peerUrls(request);
+        long id = MemberIds.joiningMember(urls, local.epochSeconds());
+        Member added = new Member(id, "", urls, List.of(), false);
+        reconfigure(new Command.MemberAdd(added), id);
+        JsonWriter json = JsonWriter.goCompatible();
+        write(added, json);
+        return responses.jsonLine(201, json);
+    }
+
+    /** Gives a member other peer URLs. */
+    @PUT
+    @Path("{id}")
+    public Response update(@Context ContainerRequestContext request, @PathParam("id") String hex) {
+        authorizer.authorizeAdmin(request);
+        long id = id(hex);
+        reconfigure(new Command.MemberUpdate(id, peerUrls(request)), id);
+        return responses.empty(204);
+    }
+
+    /** Takes a member out for good. */
+    @DELETE
+    @Path("{id}")
+    public Response remove(@Context ContainerRequestContext request, @PathParam("id") String hex) {
+        authorizer.authorizeAdmin(request);
+        long id = id(hex);
+        reconfigure(new Command.MemberRemove(id), id);
+        return responses.empty(204);
+    }
+
+    private static long id(String hex) {
+        try {
+            return Long.parseUnsignedLong(hex, 16);
+        } catch (NumberFormatException e) {
+            throw new HttpStatusException(404, "No such member: " + hex);
+        }
+    }
+
+    private void reconfigure(Command change, long id) {
+        try {
+            local.reconfigure(change);
+        } catch (EtcdException rejected) {
+            String hex = Long.toHexString(id);
+            throw switch (rejected.error()) {
+                case PEER_URL_EXISTS -> new HttpStatusException(409, "membership: peerURL exists");
+                case MEMBER_EXISTS -> new HttpStatusException(409, "membership: ID exists");
+                case MEMBER_NOT_FOUND ->
+                        local.node().state().isRemovedMember(id)
+                                ? new HttpStatusException(410, "Member permanently removed: " + hex)
+                                : new HttpStatusException(404, "No such member: " + hex);
+                case BAD_MEMBER_URLS, UNPAIRED_SURROGATE ->
+                        new HttpStatusException(400, rejected.getMessage());
+                default -> rejected;
+            };
+        }
+    }
+
+    private List<String> peerUrls(ContainerRequestContext request) {
+        String contentType = V2Call.of(request).head().header("content-type");
+        String type = contentType.split(";", 2)[0].strip().toLowerCase(Locale.ROOT);
+        if (!type.equals(JSON)) {
+            throw new HttpStatusException(415, "Bad Content-Type " + type + ", accept " + JSON);
+        }
+        List<String> urls = responses.readBody(request, MembersResource::urls);
+        try {
+            return RequestValidator.peerUrls(urls);
+        } catch (InvalidValueException e) {
+            throw new HttpStatusException(400, e.getMessage());
+        }
+    }
+
+    public static List<String> urls(String text) {
+        JsonReader json = new JsonReader(text);
+        List<String> urls = new ArrayList<>();
+        for (boolean more = json.beginObject(); more; more = json.moreFields()) {
+            if (json.name().equals("peerURLs")) {
+                for (boolean url = json.beginArray(); url; url = json.moreElements()) {
+                    urls.add(json.string());
+                }
+            } else {
+                json.skip();
+            }
+        }
+        return urls;
+    }
+}

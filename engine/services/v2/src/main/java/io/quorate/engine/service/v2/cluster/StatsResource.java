@@ -1,0 +1,142 @@
+package io.quorate.engine.service.v2.cluster;
+
+import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.JsonWriter;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.metrics.AppendStatistics;
+import io.quorate.engine.node.metrics.AppendStatistics.Rate;
+import io.quorate.engine.service.v2.auth.V2Authorizer;
+import io.quorate.engine.service.v2.protocol.GoTime;
+import io.quorate.engine.service.v2.protocol.HttpStatusException;
+import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.v2store.V2Statistics;
+import io.quorate.engine.v2store.V2Statistics.Operation;
+
+import jakarta.inject.Inject;
+import jakarta.ws.rs.GET;
+import jakarta.ws.rs.Path;
+import jakarta.ws.rs.container.ContainerRequestContext;
+import jakarta.ws.rs.core.Context;
+import jakarta.ws.rs.core.MediaType;
+import jakarta.ws.rs.core.Response;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.EnumMap;
+import java.util.Map;
+
+/** What this member has counted. */
+@Path("/v2/stats")
+public final class StatsResource {
+    private static final Map<Operation, String> NAMES =
+            new EnumMap<>(
+                    Map.of(
+                            Operation.GET, "gets",
+                            Operation.SET, "sets",
+                            Operation.DELETE, "delete",
+                            Operation.UPDATE, "update",
+                            Operation.CREATE, "create",
+                            Operation.COMPARE_AND_SWAP, "compareAndSwap",
+                            Operation.COMPARE_AND_DELETE, "compareAndDelete"));
+
+    private static final Instant START =
+            ProcessHandle.current().info().startInstant().orElseGet(Instant::now);
+
+    private final LocalMember local;
+    private final V2Authorizer authorizer;
+
+    @Inject
+    StatsResource(LocalMember local, V2Authorizer authorizer) {
+        this.local = local;
+        this.authorizer = authorizer;
+    }
+
+    /** Tells what this member is, and what it got and sent to keep the logs equal. */
+    @GET
+    @Path("self")
+    public Response self(@Context ContainerRequestContext request) {
+        authorizer.authorizeClusterRead(request);
+        Node node = local.node();
+        Instant now = local.now();
+        Duration age = node.leaderAge().orElse(Duration.ZERO);
+        JsonWriter json = JsonWriter.goCompatible().beginObject();
+        json.name("name").value(local.name());
+        json.name("id").value(Long.toHexString(node.memberId()));
+        json.name("state").value(isLeader(node) ? "StateLeader" : "StateFollower");
+        json.name("startTime").value(GoTime.format(START));
+        json.name("leaderInfo").beginObject();
+        json.name("leader").value(node.leader() == 0 ? "" : Long.toHexString(node.leader()));
+        json.name("uptime").value(GoFormat.formatDuration(age));
+        json.name("startTime").value(GoTime.format(now.minus(age))).endObject();
+        write("recv", node.appendStatistics().received(), json);
+        write("send", node.appendStatistics().sent(), json);
+        return jsonResponse(json.endObject());
+    }
+
+    private static boolean isLeader(Node node) {
+        return node.leader() == node.memberId();
+    }
+
+    private static void write(String direction, Rate rate, JsonWriter json) {
+        json.name(direction + "AppendRequestCnt").value(rate.count());
+        if (rate.perSecond() != 0) {
+            json.name(direction + "PkgRate").value(rate.perSecond());
+            json.name(direction + "BandwidthRate").value(rate.bytesPerSecond());
+        }
+    }
+
+    /** Tells how the others follow; only the leader knows. */
+    @GET
+    @Path("leader")
+    public Response leader(@Context ContainerRequestContext request) {
+        authorizer.authorizeClusterRead(request);
+        Node node = local.node();
+        if (!isLeader(node)) {
+            throw new HttpStatusException(403, "not current leader");
+        }
+        JsonWriter json = JsonWriter.goCompatible().beginObject();
+        json.name("leader").value(Long.toHexString(node.memberId()));
+        json.name("followers").beginObject();
+        for (Member member : node.state().members()) {
+            if (member.id() != node.memberId()) {
+                json.name(Long.toHexString(member.id()));
+                write(node.appendStatistics().followerStats(member.id()), json);
+            }
+        }
+        return jsonResponse(json.endObject().endObject());
+    }
+
+    private static void write(AppendStatistics.FollowerStats stats, JsonWriter json) {
+        json.beginObject().name("latency").beginObject();
+        json.name("current").value(stats.current()).name("average").value(stats.average());
+        json.name("standardDeviation").value(stats.standardDeviation());
+        json.name("minimum").value(stats.minimum()).name("maximum").value(stats.maximum());
+        json.endObject().name("counts").beginObject();
+        json.name("fail").value(stats.failures()).name("success").value(stats.successes());
+        json.endObject().endObject();
+    }
+
+    /** Without the id of the cluster, which all others have in the head. */
+    private static Response jsonResponse(JsonWriter json) {
+        byte[] body = json.toString().getBytes(StandardCharsets.UTF_8);
+        return Response.ok(body, MediaType.APPLICATION_JSON_TYPE).build();
+    }
+
+    /** Tells how often the keys were asked for what. */
+    @GET
+    @Path("store")
+    public Response store(@Context ContainerRequestContext request) {
+        authorizer.authorizeClusterRead(request);
+        V2Statistics statistics = local.store().statistics();
+        JsonWriter json = JsonWriter.goCompatible().beginObject();
+        for (Operation kind : Operation.values()) {
+            json.name(NAMES.get(kind) + "Success").value(statistics.succeeded(kind));
+            json.name(NAMES.get(kind) + "Fail").value(statistics.failed(kind));
+        }
+        json.name("expireCount").value(statistics.expired());
+        json.name("watchers").value(local.store().watcherCount());
+        return jsonResponse(json.endObject());
+    }
+}

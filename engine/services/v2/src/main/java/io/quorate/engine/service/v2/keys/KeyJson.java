@@ -1,0 +1,184 @@
+package io.quorate.engine.service.v2.keys;
+
+import io.quorate.api.common.JsonWriter;
+import io.quorate.engine.service.v2.protocol.GoTime;
+import io.quorate.engine.service.v2.protocol.KeyException;
+import io.quorate.engine.v2store.V2Node;
+import io.quorate.engine.v2store.V2NodeVisitor;
+import io.quorate.engine.v2store.V2Path;
+import io.quorate.engine.v2store.V2Result.Found;
+import io.quorate.engine.v2store.V2Store;
+import io.quorate.engine.v2store.V2StoreEvent;
+
+import java.time.Instant;
+import java.util.concurrent.TimeUnit;
+
+/** Answers of the keys as etcd's v2 API writes them, a line each. */
+final class KeyJson {
+    private static final long NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
+
+    /** Of how many levels below a node its children are told. */
+    private enum Depth {
+        NONE,
+        CHILDREN,
+        ALL
+    }
+
+    private final JsonWriter json = JsonWriter.goCompatible();
+
+    /** From which on a remaining life is told, in nanoseconds since 1970. */
+    private final long nowNanos;
+
+    private KeyJson(long nowNanos) {
+        this.nowNanos = nowNanos;
+    }
+
+    /**
+     * @param nowNanos of the request
+     */
+    static String found(Found found, boolean recursive, long nowNanos) {
+        var encoder = new KeyJson(nowNanos);
+        V2Node node = found.node();
+        encoder.json.beginObject().name("action").value("get").name("node");
+        encoder.node(
+                found.path(), node, node.modifiedIndex(), recursive ? Depth.ALL : Depth.CHILDREN);
+        return encoder.finish();
+    }
+
+    /**
+     * @param omitNodes whether the action is enough
+     */
+    static String change(V2StoreEvent change, boolean omitNodes) {
+        var encoder = new KeyJson(change.time());
+        encoder.json.beginObject().name("action").value(change.action().wireName());
+        if (!omitNodes) {
+            encoder.json.name("node");
+            if (change.node() == null) {
+                encoder.removed(change);
+            } else {
+                encoder.node(change.path(), change.node(), change.index(), Depth.NONE);
+            }
+            if (change.previous() != null) {
+                V2Node previous = change.previous();
+                encoder.json.name("prevNode");
+                encoder.node(change.path(), previous, previous.modifiedIndex(), Depth.NONE);
+            }
+        }
+        return encoder.finish();
+    }
+
+    static String failure(KeyException failure) {
+        var encoder = new KeyJson(0);
+        encoder.json.beginObject().name("errorCode").value(failure.code);
+        encoder.json.name("message").value(failure.text);
+        if (!failure.reason.isEmpty()) {
+            encoder.json.name("cause").value(failure.reason);
+        }
+        encoder.json.name("index").unsigned(failure.index);
+        return encoder.finish();
+    }
+
+    private String finish() {
+        // As Go writes bytes that are no text, which have become such marks.
+        return json.endObject().toString().replace("\ufffd", "\\ufffd") + "\n";
+    }
+
+    private void removed(V2StoreEvent change) {
+        json.beginObject().name("key").value(key(change.path()));
+        if (change.previous() instanceof V2Node.Directory) {
+            json.name("dir").value(true);
+        }
+        indexes(change.index(), change.previous().createdIndex());
+        json.endObject();
+    }
+
+    private void node(String path, V2Node node, long modified, Depth depth) {
+        beginNode(path, node);
+        if (node instanceof V2Node.Directory directory && depth != Depth.NONE) {
+            var listing = new Listing(depth == Depth.ALL);
+            listing.traverse(path, directory);
+            listing.endChildren();
+        }
+        endNode(node, modified);
+    }
+
+    private void beginNode(String path, V2Node node) {
+        json.beginObject();
+        String key = key(path);
+        if (!key.isEmpty()) {
+            json.name("key").value(key);
+        }
+        switch (node) {
+            case V2Node.File file -> json.name("value").value(file.value());
+            case V2Node.Directory directory -> json.name("dir").value(true);
+        }
+        expiration(node.expires());
+    }
+
+    private void endNode(V2Node node, long modified) {
+        indexes(modified, node.createdIndex());
+        json.endObject();
+    }
+
+    private static String key(String path) {
+        return path.startsWith(V2Store.KEYS_ROOT)
+                ? path.substring(V2Store.KEYS_ROOT.length())
+                : path;
+    }
+
+    private void expiration(long expires) {
+        if (expires == 0) {
+            return;
+        }
+        long remainingNanos = expires - nowNanos;
+        long ttl =
+                remainingNanos / NANOS_PER_SECOND + (remainingNanos % NANOS_PER_SECOND > 0 ? 1 : 0);
+        Instant expiry = Instant.ofEpochSecond(0, expires);
+        json.name("expiration").value(GoTime.format(expiry));
+        if (ttl != 0) {
+            json.name("ttl").value(ttl);
+        }
+    }
+
+    /** Writes the visible descendants of a directory. A node without any has no array. */
+    private final class Listing implements V2NodeVisitor {
+        private final boolean recursive;
+
+        /** Whether the innermost open node has a child, and so an open array. */
+        private boolean inArray;
+
+        Listing(boolean recursive) {
+            this.recursive = recursive;
+        }
+
+        @Override
+        public boolean enter(String path, String name, V2Node node) {
+            if (V2Path.isHidden(name)) return false;
+            if (!inArray) json.name("nodes").beginArray();
+            beginNode(path, node);
+            inArray = false;
+            if (!recursive) leave(node);
+            return recursive;
+        }
+
+        @Override
+        public void leave(V2Node node) {
+            endChildren();
+            endNode(node, node.modifiedIndex());
+            inArray = true;
+        }
+
+        void endChildren() {
+            if (inArray) json.endArray();
+        }
+    }
+
+    private void indexes(long modified, long created) {
+        if (modified != 0) {
+            json.name("modifiedIndex").unsigned(modified);
+        }
+        if (created != 0) {
+            json.name("createdIndex").unsigned(created);
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package io.quorate.engine.service.v2.keys;
+
+import io.quorate.engine.service.policy.RequestLimiter;
+import io.quorate.engine.service.policy.RequestLimiter.Permit;
+import io.quorate.engine.service.policy.RequestLimiter.RequestInfo;
+import io.quorate.engine.service.v2.protocol.KeyException;
+import io.quorate.engine.service.v2.protocol.KeyRequest;
+import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.RequestError;
+import io.quorate.engine.service.v2.protocol.V2Call;
+import io.quorate.engine.state.model.EtcdError;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Holds requests to the keys back that are over a limit; waits for changes are not among them. */
+public final class KeyRateLimiter {
+    private final Optional<RequestLimiter> limiter;
+    private final LocalMember member;
+
+    public KeyRateLimiter(Optional<RequestLimiter> limiter, LocalMember member) {
+        this.limiter = limiter;
+        this.member = member;
+    }
+
+    /**
+     * Does the work of a request that was let in.
+     *
+     * @throws KeyException for one that waited in vain
+     */
+    KeyResponse run(V2Call call, KeyRequest request, Supplier<KeyResponse> work) {
+        if (limiter.isEmpty()) return work.get();
+        RequestInfo info = new KeyRequestInfo(member, call.user(), request);
+        try (Permit permit =
+                limiter.get().acquire(info).orElseThrow(KeyRateLimiter::tooManyRequests)) {
+            KeyResponse response = work.get();
+            permit.recordResponse(response.json().length());
+            return response;
+        }
+    }
+
+    private record KeyRequestInfo(LocalMember replica, String user, KeyRequest request)
+            implements RequestInfo {
+        @Override
+        public boolean hasRole(String role) {
+            return replica.node().state().auth().hasRole(user, role);
+        }
+
+        @Override
+        public boolean touchesPrefix(byte[] prefix) {
+            return request.key().startsWith(new String(prefix, StandardCharsets.UTF_8));
+        }
+
+        @Override
+        public long bytes() {
+            return request.key().length() + request.value().length();
+        }
+    }
+
+    /** As a member that has too much to do says it by itself. */
+    private static KeyException tooManyRequests() {
+        return KeyException.request(RequestError.RAFT, EtcdError.TOO_MANY_REQUESTS.message());
+    }
+}

@@ -1,0 +1,55 @@
+package io.quorate.engine.service.v2.keys;
+
+import io.quorate.api.http.HeaderFields;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.ResponseHead;
+import io.quorate.engine.service.v2.protocol.KeyException;
+import io.quorate.engine.service.v2.protocol.LocalMember;
+
+import jakarta.ws.rs.core.Response;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/**
+ * An answer of the keys, for Jersey or for a connection.
+ *
+ * @param index of the tree that it is about
+ */
+public record KeyResponse(int status, long index, String json) {
+    public static KeyResponse of(KeyException failure) {
+        return new KeyResponse(failure.status(), failure.index, KeyJson.failure(failure));
+    }
+
+    void send(LocalMember member, HttpResponseWriter reply) {
+        reply.send(new ResponseHead(status, HeaderFields.of(headers(member))), body());
+    }
+
+    public Response.ResponseBuilder toJaxRs(LocalMember member) {
+        Response.ResponseBuilder response = Response.status(status).entity(body());
+        String[] headers = headers(member);
+        for (int i = 0; i < headers.length; i += 2) response.header(headers[i], headers[i + 1]);
+        return response;
+    }
+
+    private byte[] body() {
+        return json.getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Names and values in turn. An error says nothing of Raft. */
+    private String[] headers(LocalMember member) {
+        String[] all = {
+            "Content-Type",
+            "application/json",
+            LocalMember.CLUSTER_ID_HEADER,
+            member.clusterId(),
+            LocalMember.INDEX_HEADER,
+            Long.toUnsignedString(index),
+            "X-Raft-Index",
+            Long.toString(member.node().committedIndex()),
+            "X-Raft-Term",
+            Long.toString(member.node().term())
+        };
+        return status < 400 ? all : Arrays.copyOf(all, all.length - 4);
+    }
+}

@@ -1,0 +1,70 @@
+package io.quorate.engine.service.v2.keys;
+
+import io.quorate.engine.service.v2.auth.V2Authorizer;
+import io.quorate.engine.service.v2.protocol.KeyException;
+import io.quorate.engine.service.v2.protocol.KeyRequest;
+import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.V2Call;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.v2store.V2Command;
+import io.quorate.engine.v2store.V2Result;
+import io.quorate.engine.v2store.V2Result.Found;
+import io.quorate.engine.v2store.V2Result.Rejection;
+import io.quorate.engine.v2store.V2StoreEvent;
+
+/**
+ * Reads, changes and watches keys within a client's rights and limits, for {@link KeysResource} and
+ * {@link KeysFastPath} alike. Each method throws a {@link KeyException} for what it refuses. Any
+ * thread that may block.
+ */
+public final class KeyService {
+    private final LocalMember member;
+    private final V2Authorizer authorizer;
+    private final KeyRateLimiter limiter;
+
+    public KeyService(LocalMember member, V2Authorizer authorizer, KeyRateLimiter limiter) {
+        this.member = member;
+        this.authorizer = authorizer;
+        this.limiter = limiter;
+    }
+
+    KeyResponse read(V2Call call, KeyRequest request) {
+        authorizer.authorizeKey(call, request, false);
+        return limiter.run(call, request, () -> find(request));
+    }
+
+    private KeyResponse find(KeyRequest request) {
+        if (request.quorum()) member.awaitLinearizable();
+        return switch (member.store().get(request.path())) {
+            case Found found ->
+                    new KeyResponse(
+                            200,
+                            found.index(),
+                            KeyJson.found(found, request.recursive(), request.nowNanos()));
+            case Rejection rejection -> throw KeyException.of(rejection);
+        };
+    }
+
+    WatchBody watch(V2Call call, KeyRequest request) {
+        authorizer.authorizeKey(call, request, false);
+        return WatchBody.start(member.store(), request, authorizer.watchPermission(call, request));
+    }
+
+    KeyResponse write(V2Call call, KeyRequest request, V2Command command) {
+        Caller caller = authorizer.authorizeKey(call, request, true);
+        return limiter.run(call, request, () -> toResponse(request, member.apply(command, caller)));
+    }
+
+    private static KeyResponse toResponse(KeyRequest request, V2Result result) {
+        return switch (result) {
+            case V2StoreEvent change -> {
+                // A removal is always told whole.
+                boolean omitNodes = request.noValueOnSuccess() && change.node() != null;
+                int status = change.isCreation() ? 201 : 200;
+                yield new KeyResponse(status, change.index(), KeyJson.change(change, omitNodes));
+            }
+            case Rejection rejection -> throw KeyException.of(rejection);
+            case V2Result other -> throw new IllegalStateException("answered by " + other);
+        };
+    }
+}

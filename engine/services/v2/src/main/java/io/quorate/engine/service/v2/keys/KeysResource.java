@@ -1,0 +1,64 @@
+package io.quorate.engine.service.v2.keys;
+
+import io.quorate.engine.service.v2.protocol.KeyRequest;
+import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.V2Call;
+import io.quorate.engine.v2store.V2Command;
+
+import jakarta.inject.Inject;
+import jakarta.ws.rs.DELETE;
+import jakarta.ws.rs.GET;
+import jakarta.ws.rs.POST;
+import jakarta.ws.rs.PUT;
+import jakarta.ws.rs.Path;
+import jakarta.ws.rs.container.ContainerRequestContext;
+import jakarta.ws.rs.core.Context;
+import jakarta.ws.rs.core.Response;
+
+import java.util.function.Function;
+
+/** The keys, as files in directories. Most requests to them take the {@link KeysFastPath}. */
+@Path("/v2/keys{path: (/.*)?}")
+public final class KeysResource {
+    private final LocalMember member;
+    private final KeyService keys;
+
+    @Inject
+    KeysResource(LocalMember member, KeyService keys) {
+        this.member = member;
+        this.keys = keys;
+    }
+
+    /** Reads a key or a directory, or waits for its next change. */
+    @GET
+    public Response get(@Context ContainerRequestContext request) {
+        V2Call call = V2Call.of(request);
+        KeyRequest keyRequest = KeyRequest.of(call, member.epochNanos());
+        if (!keyRequest.isWatch()) return keys.read(call, keyRequest).toJaxRs(member).build();
+        WatchBody events = keys.watch(call, keyRequest);
+        return new KeyResponse(200, events.startIndex(), "").toJaxRs(member).entity(events).build();
+    }
+
+    /** Sets, makes, updates or swaps a key. */
+    @PUT
+    public Response put(@Context ContainerRequestContext request) {
+        return write(V2Call.of(request), KeyRequest::put);
+    }
+
+    /** Makes a key in a directory, under a name that sorts behind those before. */
+    @POST
+    public Response post(@Context ContainerRequestContext request) {
+        return write(V2Call.of(request), KeyRequest::post);
+    }
+
+    /** Removes a key or a directory. */
+    @DELETE
+    public Response delete(@Context ContainerRequestContext request) {
+        return write(V2Call.of(request), KeyRequest::delete);
+    }
+
+    private Response write(V2Call call, Function<KeyRequest, V2Command> command) {
+        KeyRequest keyRequest = KeyRequest.of(call, member.epochNanos());
+        return keys.write(call, keyRequest, command.apply(keyRequest)).toJaxRs(member).build();
+    }
+}

@@ -1,0 +1,79 @@
+package io.quorate.engine.service.v2.protocol;
+
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.quorate.api.common.ByteStrings;
+import io.quorate.api.http.ConnectionAttributes;
+import io.quorate.api.http.HttpRequest;
+import io.quorate.engine.service.policy.AuditTargets;
+import io.quorate.engine.service.policy.AuditTrail;
+import io.quorate.engine.service.policy.ClientInfo;
+import io.quorate.spi.audit.AuditRecord;
+
+import jakarta.ws.rs.container.ContainerRequestContext;
+import jakarta.ws.rs.container.ContainerResponseContext;
+import jakarta.ws.rs.container.ContainerResponseFilter;
+
+import java.time.temporal.ChronoUnit;
+import java.util.Set;
+
+/** Tells the audit log of requests when they are answered; of a wait when it begins. */
+public final class AuditFilter implements ContainerResponseFilter {
+    private static final String KEYS = "/v2/keys";
+    private static final Set<String> READS = Set.of("GET", "HEAD", "OPTIONS");
+
+    private final AuditTrail trail;
+    private final LocalMember member;
+
+    public AuditFilter(AuditTrail trail, LocalMember member) {
+        this.trail = trail;
+        this.member = member;
+    }
+
+    @Override
+    public void filter(ContainerRequestContext request, ContainerResponseContext response) {
+        String index = response.getHeaderString(LocalMember.INDEX_HEADER);
+        audit(
+                V2Call.of(request),
+                response.getStatus(),
+                index == null ? 0 : Long.parseUnsignedLong(index));
+    }
+
+    /**
+     * Tells of a request, if the log wants those of its kind.
+     *
+     * @param index of the tree that the answer is about; 0 for none
+     */
+    public void audit(V2Call call, int status, long index) {
+        HttpRequest head = call.head();
+        boolean denied = status == 401;
+        if (!trail.shouldAudit(!READS.contains(head.method()), denied)) return;
+        String path = PercentEncoding.pathBytes(head.path());
+        boolean isKey = path.startsWith(KEYS + "/");
+        AuditTargets targets = new AuditTargets();
+        if (isKey) targets.key(ByteStrings.toArray(path.substring(KEYS.length())));
+        // Whom a client was not believed to be.
+        if (denied) call.claimedUser().ifPresent(name -> targets.add("user", name));
+        Attributes connection = head.attributes();
+        ClientInfo client =
+                ClientInfo.of(
+                        connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+                        connection.get(ConnectionAttributes.CERTIFICATES));
+        trail.add(
+                new AuditRecord(
+                        member.now().truncatedTo(ChronoUnit.MILLIS),
+                        call.user(),
+                        client.certificate(),
+                        client.address(),
+                        head.method()
+                                + " "
+                                + (isKey
+                                        ? KEYS
+                                        : AuditTargets.truncate(ByteStrings.decodeUtf8(path))),
+                        targets.list(),
+                        targets.omitted(),
+                        index,
+                        Integer.toString(status),
+                        ""));
+    }
+}

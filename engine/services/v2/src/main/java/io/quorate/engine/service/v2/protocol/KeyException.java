@@ -1,0 +1,48 @@
+package io.quorate.engine.service.v2.protocol;
+
+import io.quorate.engine.v2store.V2Result.Rejection;
+import io.quorate.engine.v2store.V2Store;
+import io.quorate.engine.v2store.V2StoreError;
+
+/** An answer of the keys that is an error; the status follows from its code. */
+public final class KeyException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    public final int code;
+    public final String text;
+    public final String reason;
+    public final long index;
+
+    private KeyException(int code, String text, String reason, long index) {
+        super(text + " (" + reason + ")", null, false, false);
+        this.code = code;
+        this.text = text;
+        this.reason = reason;
+        this.index = index;
+    }
+
+    public static KeyException request(RequestError error, String reason) {
+        return new KeyException(error.code, error.text, reason, 0);
+    }
+
+    public static KeyException of(Rejection rejection) {
+        V2StoreError error = rejection.error();
+        String cause = rejection.cause();
+        String displayed =
+                cause.startsWith(V2Store.KEYS_ROOT)
+                        ? cause.substring(V2Store.KEYS_ROOT.length())
+                        : cause;
+        return new KeyException(error.code(), error.message(), displayed, rejection.index());
+    }
+
+    public int status() {
+        return switch (code) {
+            case 100 -> 404;
+            case 101, 105 -> 412;
+            case 102, 108 -> 403;
+            case 110 -> 401;
+            case 300 -> 500;
+            default -> 400;
+        };
+    }
+}

@@ -1,0 +1,88 @@
+package io.quorate.engine.service.v2;
+
+import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.engine.service.policy.RequestPolicies;
+
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+
+/** Sessions that were recorded with the real etcd 3.4: each request is answered to the letter. */
+class RecordedSessionTest {
+    private static final String REQUEST = "> ";
+    private static final Pattern FIRST_LETTER = Pattern.compile("(?<= /v2/keys/)\\w");
+
+    @ParameterizedTest
+    @ValueSource(strings = {"keys.session", "auth.session"})
+    void responsesMatchEtcd(String file) throws IOException {
+        replay(file, UnaryOperator.identity());
+    }
+
+    /** A key with an escape in it is the same key, but does not take the shortcut. */
+    @ParameterizedTest
+    @ValueSource(strings = {"keys.session", "auth.session"})
+    void jerseyResourceMatchesFastPath(String file) throws IOException {
+        replay(
+                file,
+                request -> FIRST_LETTER.matcher(request).replaceFirst(RecordedSessionTest::escape));
+    }
+
+    private static String escape(MatchResult letter) {
+        return "%" + Integer.toHexString(letter.group().charAt(0));
+    }
+
+    private static void replay(String file, UnaryOperator<String> rewrite) throws IOException {
+        List<Executable> checks = new ArrayList<>();
+        // The clock stands still, so that what is left of a life is the same on any machine.
+        try (TestMember member =
+                new TestMember(RequestPolicies.NONE, InstantSource.fixed(Instant.now()))) {
+            String request = "";
+            for (String line : lines(file)) {
+                if (line.startsWith(REQUEST)) {
+                    request = line.substring(REQUEST.length());
+                } else if (!line.isEmpty() && !line.startsWith("#")) {
+                    String sent = request;
+                    String actual = format(member.send(rewrite.apply(request)));
+                    checks.add(() -> assertEquals(line, actual, sent));
+                }
+            }
+        }
+        assertAll(checks);
+    }
+
+    private static List<String> lines(String file) throws IOException {
+        try (InputStream in = RecordedSessionTest.class.getResourceAsStream(file)) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
+        }
+    }
+
+    private static String format(TestMember.Reply reply) {
+        String response = Integer.toString(reply.head.status());
+        for (String name : List.of("Location", "Allow")) {
+            response += reply.header(name).isEmpty() ? "" : " " + name + ": " + reply.header(name);
+        }
+        String body = nextOf(reply).replaceAll("\"expiration\":\"[^\"]*\"", "\"expiration\":\"T\"");
+        return body.isEmpty() ? response : response + " " + body.replace("\n", "\\n");
+    }
+
+    private static String nextOf(TestMember.Reply reply) {
+        try {
+            return reply.next();
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+}

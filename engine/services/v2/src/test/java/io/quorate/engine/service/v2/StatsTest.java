@@ -1,0 +1,43 @@
+package io.quorate.engine.service.v2;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A member alone; what goes between members is the matter of {@code AppendStatisticsTest}. */
+class StatsTest {
+    private static final String TIME = "\"\\d{4}-\\d\\d-\\d\\dT[0-9:.]+Z\"";
+
+    @Test
+    @Tag("VM-12")
+    void selfStatsReportMemberAndLeader() {
+        try (TestMember member = new TestMember()) {
+            String self = member.send("GET /v2/stats/self").body();
+            assertTrue(
+                    self.matches(
+                            "\\{\"name\":\"default\",\"id\":\"b71f75320dc06a6c\",\"state\":\"StateLeader\",\"startTime\":"
+                                    + TIME
+                                    + ",\"leaderInfo\":\\{\"leader\":\"b71f75320dc06a6c\",\"uptime\":\"[0-9.µms]+\",\"startTime\":"
+                                    + TIME
+                                    + "},\"recvAppendRequestCnt\":0,\"sendAppendRequestCnt\":0}"),
+                    self);
+        }
+    }
+
+    @Test
+    @Tag("VM-15")
+    void storeStatsCountOperations() {
+        try (TestMember member = new TestMember()) {
+            member.send("PUT /v2/keys/a value=1");
+            member.send("GET /v2/keys/a");
+            member.send("GET /v2/keys/a");
+            member.send("GET /v2/keys/b");
+            String store = member.send("GET /v2/stats/store").body();
+            assertTrue(
+                    store.startsWith(
+                            "{\"getsSuccess\":2,\"getsFail\":1,\"setsSuccess\":1,\"setsFail\":0,"),
+                    store);
+        }
+    }
+}

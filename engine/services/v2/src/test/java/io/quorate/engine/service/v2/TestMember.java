@@ -1,0 +1,164 @@
+package io.quorate.engine.service.v2;
+
+import io.grpc.Attributes;
+import io.quorate.api.http.HeaderFields;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.HttpRequest;
+import io.quorate.api.http.HttpRequestListener;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.ResponseHead;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.auth.Passwords;
+import io.quorate.engine.fixtures.InMemoryStorageEnv;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.NodeListener;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.engine.service.v2.auth.CertificateUsers;
+import io.quorate.engine.service.v2.protocol.LocalMember;
+
+import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+
+/** A member of its own in the heap, and the v2 API on it without a network. */
+public final class TestMember implements AutoCloseable {
+    public final Node node;
+    private final HttpHandler api;
+
+    public TestMember() {
+        this(RequestPolicies.NONE);
+    }
+
+    TestMember(RequestPolicies policies) {
+        this(policies, InstantSource.system());
+    }
+
+    TestMember(RequestPolicies policies, InstantSource clock) {
+        var storage = new MemoryStorageProvider();
+        this.node =
+                Node.start(
+                        NodeConfig.single(
+                                "default",
+                                List.of("http://127.0.0.1:2379"),
+                                List.of("http://127.0.0.1:2380"),
+                                "etcd-cluster"),
+                        storage.openLog(new InMemoryStorageEnv()),
+                        storage.openState(new InMemoryStorageEnv()),
+                        new MetricRegistry(),
+                        new NodeListener() {
+                            @Override
+                            public void failed(Throwable cause) {
+                                throw new AssertionError(cause);
+                            }
+                        });
+        node.ready().orTimeout(30, TimeUnit.SECONDS).join();
+        var noCertificateUsers = new CertificateUsers(certificate -> Optional.empty());
+        this.api =
+                V2Api.of(
+                        new LocalMember(node, clock),
+                        Passwords.MIN_COST,
+                        noCertificateUsers,
+                        policies);
+    }
+
+    /**
+     * Sends {@code METHOD[@USER:PASSWORD] PATH [BODY]}; a body in braces is JSON, others forms.
+     *
+     * @param extraHeaders names and values of header fields that count before all others
+     */
+    public Reply send(String line, String... extraHeaders) {
+        String[] parts = line.split(" ", 3);
+        String[] method = parts[0].split("@", 2);
+        byte[] body = (parts.length < 3 ? "" : parts[2]).getBytes(StandardCharsets.UTF_8);
+        List<String> headers = new ArrayList<>(List.of(extraHeaders));
+        headers.addAll(List.of("host", "a"));
+        if (parts.length == 3) {
+            headers.add("content-type");
+            headers.add(
+                    parts[2].startsWith("{")
+                            ? "application/json"
+                            : "application/x-www-form-urlencoded");
+        }
+        if (method.length == 2) {
+            byte[] login = method[1].getBytes(StandardCharsets.UTF_8);
+            headers.add("authorization");
+            headers.add("Basic " + Base64.getEncoder().encodeToString(login));
+        }
+        Reply reply = new Reply();
+        var request = new HttpRequest(method[0], parts[1], headers, Attributes.EMPTY);
+        reply.call = api.open(request, reply);
+        reply.call.onBody(body, 0, body.length);
+        reply.call.onRequestEnd();
+        return reply;
+    }
+
+    @Override
+    public void close() {
+        node.close();
+    }
+
+    /** An answer, as a client sees it. */
+    public static final class Reply implements HttpResponseWriter {
+        public final BlockingQueue<String> chunks = new LinkedBlockingQueue<>();
+        public HttpRequestListener call;
+        public ResponseHead head;
+
+        /** All of an answer that does not go on. */
+        public String body() {
+            return chunks.remove();
+        }
+
+        public String next() throws InterruptedException {
+            return chunks.poll(30, TimeUnit.SECONDS);
+        }
+
+        /** The value of a header field; empty for none. */
+        public String header(String name) {
+            return new String(head.fields().encodeHttp1(), StandardCharsets.ISO_8859_1)
+                    .lines()
+                    .filter(line -> line.startsWith(name + ": "))
+                    .map(line -> line.substring(name.length() + 2))
+                    .findFirst()
+                    .orElse("");
+        }
+
+        @Override
+        public void addHeaders(HeaderFields fields) {
+            throw new AssertionError("added by the connection");
+        }
+
+        @Override
+        public void send(ResponseHead responseHead, byte[] body) {
+            head = responseHead;
+            chunks.add(new String(body, StandardCharsets.UTF_8));
+        }
+
+        @Override
+        public void begin(ResponseHead responseHead) {
+            head = responseHead;
+        }
+
+        @Override
+        public void write(byte[] bytes) {
+            chunks.add(new String(bytes, StandardCharsets.UTF_8));
+        }
+
+        @Override
+        public void end() {
+            chunks.add("END");
+        }
+
+        @Override
+        public boolean isReady() {
+            return true;
+        }
+    }
+}

@@ -1,0 +1,196 @@
+package io.quorate.engine.service.v2.auth;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.engine.auth.Passwords;
+import io.quorate.engine.service.v2.TestMember;
+import io.quorate.engine.state.command.AuthCommand;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.util.List;
+
+/** The v2 API while users and roles of v3 are on. */
+@Timeout(60)
+class V2AuthorizerTest {
+    private final TestMember member = new TestMember();
+
+    @AfterEach
+    void stop() {
+        member.close();
+    }
+
+    /** The users "root", and "u" without any role. */
+    private void enableV3Auth() {
+        Passwords passwords = new Passwords(Passwords.MIN_COST);
+        List.of(
+                        new AuthCommand.UserAdd("root", passwords.hash("r"), false),
+                        new AuthCommand.UserAdd("u", passwords.hash("p"), false),
+                        new AuthCommand.RoleAdd("root"),
+                        new AuthCommand.UserGrantRole("root", "root"),
+                        new AuthCommand.Enable())
+                .forEach(command -> member.node.propose(command).join());
+    }
+
+    private int status(String request) {
+        return member.send(request).head.status();
+    }
+
+    @Test
+    void onlyV3RootIsAdmittedWithoutV2Auth() {
+        enableV3Auth();
+        for (String request :
+                List.of(
+                        "GET%s /v2/keys",
+                        "PUT%s /v2/keys/a value=1",
+                        "GET%s /v2/keys/a",
+                        "DELETE%s /v2/keys/a",
+                        "POST%s /v2/keys/q value=1",
+                        "PUT%s /v2/keys/a%%20b value=1",
+                        "GET%s /v2/keys/a?wait=true",
+                        "GET%s /v2/members",
+                        "GET%s /v2/machines",
+                        "GET%s /v2/stats/store",
+                        "GET%s /v2/auth/enable",
+                        "PUT%s /v2/auth/users/x {\"user\":\"x\",\"password\":\"x\"}")) {
+            assertEquals(401, status(request.formatted("")), request);
+            assertEquals(401, status(request.formatted("@u:p")), request);
+            assertEquals(401, status(request.formatted("@root:wrong")), request);
+            assertEquals(2, status(request.formatted("@root:r")) / 100, request);
+        }
+    }
+
+    @Test
+    void v2UsersButNotGuestsAreAdmittedOnceV2AuthIsEnabled() {
+        enableV3Auth();
+        member.send("PUT@root:r /v2/auth/users/root {\"user\":\"root\",\"password\":\"2\"}");
+        member.send("PUT@root:r /v2/auth/users/x {\"user\":\"x\",\"password\":\"2\"}");
+        assertEquals(401, status("GET@root:2 /v2/keys"));
+        assertEquals(200, status("PUT@root:r /v2/auth/enable"));
+        assertEquals(201, status("PUT@root:2 /v2/keys/a value=1"));
+        assertEquals(200, status("PUT@root:r /v2/keys/a value=1"));
+        assertEquals(401, status("PUT@x:2 /v2/keys/a value=1"));
+        assertEquals(401, status("GET /v2/keys/a"));
+    }
+
+    /** The v2 users "root" and "x"; the latter has the role "all". */
+    private void createV2Accounts(String admin) {
+        for (String request :
+                List.of(
+                        "PUT%s /v2/auth/users/root {\"user\":\"root\",\"password\":\"2\"}",
+                        "PUT%s /v2/auth/roles/all"
+                                + " {\"role\":\"all\",\"permissions\":{\"kv\":{\"read\":[\"/*\"],\"write\":[\"/*\"]}}}",
+                        "PUT%s /v2/auth/users/x"
+                                + " {\"user\":\"x\",\"password\":\"2\",\"roles\":[\"all\"]}",
+                        "PUT%s /v2/auth/enable")) {
+            assertEquals(2, status(request.formatted(admin)) / 100, request);
+        }
+        assertEquals(200, status("GET@x:2 /v2/keys/"));
+    }
+
+    private void assertV2AccountsGrantNothing() {
+        for (String login : List.of("", "@root:2", "@x:2")) {
+            for (String request :
+                    List.of(
+                            "GET%s /v2/keys/",
+                            "PUT%s /v2/keys/a value=1",
+                            "GET%s /v2/keys/a?wait=true",
+                            "GET%s /v2/members",
+                            "POST%s /v2/members {\"peerURLs\":[\"http://127.0.0.1:9\"]}",
+                            "PUT%s /v2/members/1 {\"peerURLs\":[\"http://127.0.0.1:9\"]}",
+                            "DELETE%s /v2/members/1",
+                            "GET%s /v2/machines",
+                            "GET%s /v2/stats/self",
+                            "GET%s /v2/auth/users",
+                            "PUT%s /v2/auth/users/y {\"user\":\"y\",\"password\":\"y\"}",
+                            "DELETE%s /v2/auth/enable")) {
+                assertEquals(401, status(request.formatted(login)), request.formatted(login));
+            }
+        }
+    }
+
+    @Test
+    void accountsCreatedBeforeV3AuthEnableGrantNothing() {
+        createV2Accounts("");
+        enableV3Auth();
+        assertV2AccountsGrantNothing();
+
+        member.node.propose(new AuthCommand.Disable(), member.node.state().auth().root()).join();
+        assertEquals(200, status("GET@root:2 /v2/auth/users"));
+    }
+
+    @Test
+    void accountsFromAnEarlierPeriodOfV3AuthGrantNothing() {
+        enableV3Auth();
+        createV2Accounts("@root:r");
+        // Enabling it twice starts no new period, whatever has changed in between.
+        member.node.propose(new AuthCommand.RoleAdd("r"), member.node.state().auth().root()).join();
+        member.node.propose(new AuthCommand.Enable(), member.node.state().auth().root()).join();
+        assertEquals(200, status("GET@x:2 /v2/keys/"));
+
+        member.node.propose(new AuthCommand.Disable(), member.node.state().auth().root()).join();
+        member.node.propose(new AuthCommand.Enable()).join();
+        assertV2AccountsGrantNothing();
+    }
+
+    @Test
+    void inactiveAccountsMustBeCreatedAgain() {
+        createV2Accounts("");
+        enableV3Auth();
+        assertEquals(
+                409, status("PUT@root:r /v2/auth/users/x {\"user\":\"x\",\"grant\":[\"root\"]}"));
+        assertEquals(200, status("DELETE@root:r /v2/auth/users/x"));
+        String user = "{\"user\":\"x\",\"password\":\"3\",\"roles\":[\"all\"]}";
+        assertEquals(200, status("PUT@root:r /v2/auth/users/x " + user));
+        assertEquals(200, status("GET@x:3 /v2/members"));
+        assertEquals(401, status("GET@x:3 /v2/keys/"), "its role is still inactive");
+
+        assertEquals(200, status("DELETE@root:r /v2/auth/roles/all"));
+        String role = "{\"role\":\"all\",\"permissions\":{\"kv\":{\"read\":[\"/*\"]}}}";
+        assertEquals(201, status("PUT@root:r /v2/auth/roles/all " + role));
+        assertEquals(
+                200, status("PUT@root:r /v2/auth/users/x {\"user\":\"x\",\"password\":\"4\"}"));
+        assertEquals(200, status("GET@x:4 /v2/keys/"));
+    }
+
+    @Test
+    void guestOfV2AuthCannotChangeMembersOrAccounts() {
+        createV2Accounts("");
+        assertEquals(201, status("PUT /v2/keys/a value=1"));
+        assertEquals(200, status("GET /v2/members"));
+        assertEquals(401, status("DELETE /v2/members/1"));
+        assertEquals(401, status("DELETE /v2/auth/enable"));
+    }
+
+    @Test
+    void accountNamesHaveNoSlash() {
+        createV2Accounts("");
+        assertEquals(401, status("GET@/x:2 /v2/keys/"));
+        assertEquals(
+                400,
+                status("PUT@root:2 /v2/auth/users/a%2Fb {\"user\":\"a/b\",\"password\":\"2\"}"));
+    }
+
+    @Test
+    @Tag("VE-11")
+    void unauthorizedKeyRequestReturnsErrorCode110() {
+        enableV3Auth();
+        assertEquals(
+                """
+                {"errorCode":110,"message":"The request requires user authentication",\
+                "cause":"Insufficient credentials","index":0}
+                """,
+                member.send("GET /v2/keys/a").body());
+    }
+
+    @Test
+    void watchEndsWhenReadPermissionIsLost() throws Exception {
+        TestMember.Reply watch = member.send("GET /v2/keys/a?wait=true");
+        enableV3Auth();
+        member.send("PUT@root:r /v2/keys/a value=secret");
+        assertEquals("END", watch.next());
+    }
+}

@@ -1,0 +1,83 @@
+package io.quorate.engine.service.v2.keys;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.service.v2.TestMember;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class V2WatchTest {
+    private final TestMember member = new TestMember();
+
+    @AfterEach
+    void stop() {
+        member.close();
+    }
+
+    @Test
+    @Tag("V2-32")
+    @Tag("V2-41")
+    void watchReturnsNextChange() throws Exception {
+        member.send("PUT /v2/keys/a value=1");
+        TestMember.Reply watch = member.send("GET /v2/keys/a?wait=true");
+        assertEquals(200, watch.head.status());
+        assertEquals("4", watch.header("X-Etcd-Index"));
+        assertTrue(watch.chunks.isEmpty());
+        member.send("PUT /v2/keys/a value=2");
+        assertEquals(
+                "{\"action\":\"set\",\"node\":{\"key\":\"/a\",\"value\":\"2\",\"modifiedIndex\":5,"
+                        + "\"createdIndex\":5},\"prevNode\":{\"key\":\"/a\",\"value\":\"1\","
+                        + "\"modifiedIndex\":4,\"createdIndex\":4}}\n",
+                watch.next());
+        assertEquals("END", watch.next());
+        assertEquals(0, member.node.state().v2Store().watcherCount());
+    }
+
+    @Test
+    @Tag("V2-35")
+    void streamContinuesUntilClientDisconnects() throws Exception {
+        TestMember.Reply stream =
+                member.send("GET /v2/keys/d?wait=true&stream=true&recursive=true");
+        for (String value : new String[] {"1", "2", "3"}) {
+            member.send("PUT /v2/keys/d/a value=" + value);
+            assertTrue(stream.next().contains("\"value\":\"" + value + "\""));
+        }
+        assertEquals(1, member.node.state().v2Store().watcherCount());
+        stream.call.onCancel();
+        while (member.node.state().v2Store().watcherCount() > 0) {
+            Thread.onSpinWait();
+        }
+    }
+
+    @Test
+    @Tag("V2-36")
+    @Tag("VE-28")
+    void watchFromClearedIndexIsRejected() {
+        for (int i = 0; i < 1000; i++) {
+            member.send("PUT /v2/keys/a value=" + i);
+        }
+        TestMember.Reply reply = member.send("GET /v2/keys/a?wait=true&waitIndex=3");
+        assertEquals(
+                "{\"errorCode\":401,\"message\":\"The event in requested index is outdated and"
+                        + " cleared\",\"cause\":\"the requested history has been cleared [4/3]\","
+                        + "\"index\":1003}\n",
+                reply.body());
+        assertEquals(400, reply.head.status());
+    }
+
+    @Test
+    @Tag("V2-19")
+    @Tag("V2-21")
+    void keyExpiresAfterTtl() throws Exception {
+        TestMember.Reply watch = member.send("GET /v2/keys/a?wait=true&stream=true");
+        member.send("PUT /v2/keys/a value=1&ttl=0");
+        assertTrue(watch.next().startsWith("{\"action\":\"set\""));
+        assertTrue(watch.next().startsWith("{\"action\":\"expire\""));
+        assertEquals(404, member.send("GET /v2/keys/a").head.status());
+    }
+}

@@ -1,0 +1,154 @@
+package io.quorate.engine.service.v3;
+
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.auth.Passwords;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.engine.service.v3.concurrency.ElectionService;
+import io.quorate.engine.service.v3.concurrency.LockQueue;
+import io.quorate.engine.service.v3.concurrency.LockService;
+import io.quorate.engine.service.v3.convert.Responses;
+import io.quorate.engine.service.v3.interceptor.AdmissionInterceptor;
+import io.quorate.engine.service.v3.interceptor.AuditInterceptor;
+import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
+import io.quorate.engine.service.v3.interceptor.LearnerInterceptor;
+import io.quorate.engine.service.v3.interceptor.MetricsInterceptor;
+import io.quorate.engine.service.v3.interceptor.RateLimitInterceptor;
+import io.quorate.engine.service.v3.interceptor.RequireLeaderInterceptor;
+import io.quorate.engine.service.v3.interceptor.SlowRequestInterceptor;
+import io.quorate.engine.service.v3.service.AuthService;
+import io.quorate.engine.service.v3.service.ClusterService;
+import io.quorate.engine.service.v3.service.HealthService;
+import io.quorate.engine.service.v3.service.KvService;
+import io.quorate.engine.service.v3.service.LeaseService;
+import io.quorate.engine.service.v3.service.MaintenanceService;
+import io.quorate.engine.service.v3.service.ReadMetrics;
+import io.quorate.engine.service.v3.service.ServiceSettings;
+import io.quorate.engine.service.v3.watch.WatchService;
+
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+
+/**
+ * All services of the v3 API over one replica, ready for any server that runs {@code io.grpc}
+ * services and gives each call a thread that may wait.
+ */
+public final class V3Services {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
+
+    private V3Services() {}
+
+    /**
+     * The services by their wire names (GS-01), each behind the same chain: slow calls are logged,
+     * calls are counted, then a call may be turned away, then it is served on behalf of whose token
+     * it carries (GS-10, GS-12).
+     *
+     * @param node outlives the services
+     * @param policies is told of calls, and limits them
+     * @param metrics where the rows of every method appear at once (ME-37), and the quota (ME-08)
+     */
+    public static List<ServerServiceDefinition> create(
+            Node node, ServiceSettings settings, RequestPolicies policies, MetricRegistry metrics) {
+        metrics.gauge(
+                "etcd_server_quota_backend_bytes",
+                "Current backend storage quota size in bytes.",
+                settings::quotaBytes);
+        ScheduledExecutorService timer = newTimer();
+        AuthInterceptor authenticator = new AuthInterceptor(node, settings.certificateUser());
+        List<ServerServiceDefinition> services =
+                services(node, authenticator, settings, metrics, timer);
+        LongSupplier clock = System::nanoTime;
+        // The last is the outermost.
+        List<ServerInterceptor> chain = new ArrayList<>();
+        policies.limits()
+                .ifPresent(limits -> chain.add(new RateLimitInterceptor(limits, authenticator)));
+        policies.audit()
+                .ifPresent(trail ->
+                        chain.add(
+                                new AuditInterceptor(
+                                        trail, authenticator, InstantSource.system())));
+        chain.addAll(
+                List.of(
+                        authenticator,
+                        new RequireLeaderInterceptor(
+                                () -> node.leader() != 0, node.electionTimeout().toNanos(), timer),
+                        new LearnerInterceptor(node::isLearner),
+                        new AdmissionInterceptor(
+                                () -> node.state().clusterVersion().isPresent(),
+                                () -> node.leader() != 0,
+                                metrics),
+                        new MetricsInterceptor(
+                                services, settings.extensiveMetrics(), metrics, clock),
+                        new SlowRequestInterceptor(settings.slowRequestThreshold(), clock, LOG)));
+        return services.stream()
+                .map(service -> ServerInterceptors.intercept(service, chain))
+                .toList();
+    }
+
+    /** As above, for calls that nobody looks at. */
+    public static List<ServerServiceDefinition> create(
+            Node node, ServiceSettings settings, MetricRegistry metrics) {
+        return create(node, settings, RequestPolicies.NONE, metrics);
+    }
+
+    /** Its thread is there only while something is planned, so nobody has to end it. */
+    private static ScheduledExecutorService newTimer() {
+        var timer =
+                new ScheduledThreadPoolExecutor(
+                        1, Thread.ofPlatform().daemon().name("services-timer").factory());
+        timer.setRemoveOnCancelPolicy(true);
+        timer.setKeepAliveTime(1, TimeUnit.SECONDS);
+        timer.allowCoreThreadTimeOut(true);
+        return timer;
+    }
+
+    private static List<ServerServiceDefinition> services(
+            Node node,
+            AuthInterceptor authenticator,
+            ServiceSettings settings,
+            MetricRegistry metrics,
+            ScheduledExecutorService timer) {
+        Responses responses = new Responses(node);
+        LockQueue queue = new LockQueue(node, authenticator, settings.maxTxnOps());
+        return List.of(
+                new KvService(
+                                node,
+                                authenticator,
+                                settings,
+                                responses,
+                                new ReadMetrics(metrics, System::nanoTime))
+                        .bindService(),
+                new ClusterService(node, authenticator, responses, InstantSource.system())
+                        .bindService(),
+                new MaintenanceService(node, authenticator, settings, responses, metrics)
+                        .bindService(),
+                new HealthService().bindService(),
+                new WatchService(
+                                node,
+                                authenticator,
+                                settings,
+                                responses,
+                                metrics,
+                                timer,
+                                RandomGenerator.getDefault())
+                        .bindService(),
+                new LeaseService(node, authenticator, responses).bindService(),
+                new AuthService(
+                                node,
+                                authenticator,
+                                new Passwords(settings.bcryptCost()),
+                                responses)
+                        .bindService(),
+                new LockService(queue, responses).bindService(),
+                new ElectionService(node, queue, responses).bindService());
+    }
+}

@@ -1,0 +1,280 @@
+package io.quorate.engine.service.v3.concurrency;
+
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.api.proto.election.CampaignRequest;
+import io.quorate.api.proto.election.CampaignResponse;
+import io.quorate.api.proto.election.ElectionGrpc;
+import io.quorate.api.proto.election.LeaderKey;
+import io.quorate.api.proto.election.LeaderRequest;
+import io.quorate.api.proto.election.LeaderResponse;
+import io.quorate.api.proto.election.ProclaimRequest;
+import io.quorate.api.proto.election.ProclaimResponse;
+import io.quorate.api.proto.election.ResignRequest;
+import io.quorate.api.proto.election.ResignResponse;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.service.v3.convert.Responses;
+import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.watch.WatchEvent;
+import io.quorate.engine.state.watch.WatchMessage;
+import io.quorate.engine.state.watch.WatchQuery;
+import io.quorate.engine.state.watch.WatchStream;
+
+import java.util.Arrays;
+
+/** Elections (EL-*): the leader is whose turn it is, and its value what it proclaims. */
+public final class ElectionService extends ElectionGrpc.ElectionImplBase {
+    private static final String NOT_LEADER = "election: not leader";
+
+    private final Node node;
+    private final LockQueue queue;
+    private final Responses responses;
+
+    public ElectionService(Node node, LockQueue queue, Responses responses) {
+        this.node = node;
+        this.queue = queue;
+        this.responses = responses;
+    }
+
+    /** Answers when the caller is elected (EL-01). */
+    @Override
+    public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> observer) {
+        LockQueue.respond(
+                observer,
+                () -> {
+                    byte[] value = ZeroCopyBytes.of(request.getValue());
+                    LockQueue.Entry entry =
+                            queue.join(
+                                    ZeroCopyBytes.of(request.getName()), request.getLease(), value);
+                    if (!Arrays.equals(entry.value(), value)) {
+                        updateCandidateValue(entry, value);
+                    }
+                    if (!entry.isFirst()) {
+                        await(entry);
+                    }
+                    return CampaignResponse.newBuilder()
+                            .setHeader(responses.header(entry.revision()))
+                            .setLeader(
+                                    LeaderKey.newBuilder()
+                                            .setName(request.getName())
+                                            .setKey(ZeroCopyBytes.of(entry.key()))
+                                            .setRev(entry.createRevisionEquals())
+                                            .setLease(entry.lease()))
+                            .build();
+                });
+    }
+
+    /** The lease has a place already, from an earlier campaign with another value. */
+    private void updateCandidateValue(LockQueue.Entry entry, byte[] value) {
+        try {
+            proclaim(entry.key(), entry.createRevisionEquals(), entry.lease(), value);
+        } catch (RuntimeException failure) {
+            queue.leave(entry, failure);
+            throw failure;
+        }
+    }
+
+    /**
+     * A candidate whose key goes while it waits is never elected. etcd tells it that it is, and
+     * leaves it to the first proclaim to find out.
+     */
+    private void await(LockQueue.Entry entry) {
+        try (CancellableWait wakeup = new CancellableWait()) {
+            queue.await(entry, wakeup);
+        } catch (LockQueue.EntryLostException lost) {
+            throw LockQueue.unknownError(NOT_LEADER);
+        } catch (RuntimeException failure) {
+            queue.leave(entry, failure);
+            throw failure;
+        }
+    }
+
+    /** Changes the value of the leader's key (EL-02). */
+    @Override
+    public void proclaim(ProclaimRequest request, StreamObserver<ProclaimResponse> observer) {
+        LockQueue.respond(
+                observer,
+                () -> {
+                    LeaderKey leader = leader(request.hasLeader(), request.getLeader());
+                    long revision =
+                            proclaim(
+                                    ZeroCopyBytes.of(leader.getKey()),
+                                    leader.getRev(),
+                                    leader.getLease(),
+                                    ZeroCopyBytes.of(request.getValue()));
+                    return ProclaimResponse.newBuilder()
+                            .setHeader(responses.header(revision))
+                            .build();
+                });
+    }
+
+    private long proclaim(byte[] key, long createRevision, long lease, byte[] value) {
+        Result.Txn replaced = queue.replace(key, createRevision, lease, value);
+        if (!replaced.succeeded()) {
+            throw LockQueue.unknownError(NOT_LEADER);
+        }
+        return replaced.revision();
+    }
+
+    /** Gives the leadership up (EL-05). */
+    @Override
+    public void resign(ResignRequest request, StreamObserver<ResignResponse> observer) {
+        LockQueue.respond(
+                observer,
+                () -> {
+                    LeaderKey leader = leader(request.hasLeader(), request.getLeader());
+                    long revision = queue.leave(ZeroCopyBytes.of(leader.getKey()), leader.getRev());
+                    return ResignResponse.newBuilder()
+                            .setHeader(responses.header(revision))
+                            .build();
+                });
+    }
+
+    private static LeaderKey leader(boolean isPresent, LeaderKey leader) {
+        if (!isPresent) {
+            throw LockQueue.unknownError("\"leader\" field must be provided");
+        }
+        return leader;
+    }
+
+    /** Shows the key of the present leader (EL-03). */
+    @Override
+    public void leader(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
+        LockQueue.respond(
+                observer,
+                () -> {
+                    RangeResult result =
+                            queue.head(LockQueue.prefix(ZeroCopyBytes.of(request.getName())));
+                    if (result.kvs().isEmpty()) {
+                        throw LockQueue.unknownError("election: no leader");
+                    }
+                    return leader(result.revision(), result.kvs().getFirst());
+                });
+    }
+
+    private LeaderResponse leader(long revision, KeyValue kv) {
+        return LeaderResponse.newBuilder()
+                .setHeader(responses.header(revision))
+                .setKv(Responses.keyValue(kv))
+                .build();
+    }
+
+    /**
+     * Shows each leader from now on (EL-04). Waits in a thread of its own, so that the call's can
+     * hear that the client reads.
+     */
+    @Override
+    public void observe(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
+        var leaderObserver =
+                new LeaderObserver(
+                        LockQueue.prefix(ZeroCopyBytes.of(request.getName())),
+                        (ServerCallStreamObserver<LeaderResponse>) observer);
+        Thread.ofVirtual().name("observe").start(Context.current().wrap(leaderObserver));
+    }
+
+    /**
+     * Tells the leader of an election and what it proclaims, one leader after the other. Goes from
+     * one value to the next without a gap while a leader leads; of leaders that come and go faster
+     * than they are looked for, only the last is told.
+     */
+    private final class LeaderObserver implements Runnable {
+        private final byte[] prefix;
+        private final ServerCallStreamObserver<LeaderResponse> observer;
+        private final CancellableWait wakeup = new CancellableWait();
+
+        LeaderObserver(byte[] prefix, ServerCallStreamObserver<LeaderResponse> observer) {
+            this.prefix = prefix;
+            this.observer = observer;
+            observer.setOnCancelHandler(wakeup::signal);
+            observer.setOnReadyHandler(wakeup::signal);
+        }
+
+        @Override
+        public void run() {
+            try (wakeup) {
+                while (true) {
+                    observeNextLeader();
+                }
+            } catch (RuntimeException failure) {
+                Status status = LockQueue.status(failure);
+                if (status.getCode() != Status.Code.CANCELLED) {
+                    observer.onError(status.asRuntimeException());
+                }
+            }
+        }
+
+        private void observeNextLeader() {
+            RangeResult result = queue.head(prefix);
+            if (!result.kvs().isEmpty()) {
+                KeyValue leader = result.kvs().getFirst();
+                send(result.revision(), leader);
+                follow(leader.key(), result.revision() + 1);
+                return;
+            }
+            byte[] end = LockQueue.prefixEnd(prefix);
+            WatchMessage.Events events =
+                    firstEvents(
+                            new WatchQuery(
+                                    prefix,
+                                    end,
+                                    result.revision() + 1,
+                                    false,
+                                    true,
+                                    false,
+                                    false,
+                                    false));
+            if (events != null) {
+                KeyValue leader = events.events().getFirst().decoded();
+                send(leader.modRevision(), leader);
+                follow(leader.key(), leader.modRevision() + 1);
+            }
+        }
+
+        /** The first events, or null when they are compacted. */
+        private WatchMessage.Events firstEvents(WatchQuery query) {
+            try (WatchStream stream = node.state().watches().streamCount(wakeup::signal)) {
+                stream.create(0, query);
+                WatchMessage message = next(stream);
+                return message instanceof WatchMessage.Events events ? events : null;
+            }
+        }
+
+        /** Tells what a leader proclaims until its key goes. */
+        private void follow(byte[] key, long from) {
+            try (WatchStream stream = node.state().watches().streamCount(wakeup::signal)) {
+                stream.create(0, WatchQuery.key(key, from));
+                while (next(stream) instanceof WatchMessage.Events events) {
+                    for (WatchEvent event : events.events()) {
+                        if (event.isDelete()) {
+                            return;
+                        }
+                        send(events.revision(), event.decoded());
+                    }
+                }
+            }
+        }
+
+        private WatchMessage next(WatchStream stream) {
+            while (true) {
+                WatchMessage message = stream.next();
+                if (message == null) {
+                    wakeup.await();
+                } else if (LockQueue.mayHaveChanged(message)) {
+                    return message;
+                }
+            }
+        }
+
+        private void send(long revision, KeyValue kv) {
+            while (!observer.isReady()) {
+                wakeup.await();
+            }
+            observer.onNext(leader(revision, kv));
+        }
+    }
+}

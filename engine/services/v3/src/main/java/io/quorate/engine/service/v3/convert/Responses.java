@@ -1,0 +1,131 @@
+package io.quorate.engine.service.v3.convert;
+
+import io.quorate.api.proto.CompactionResponse;
+import io.quorate.api.proto.DeleteRangeResponse;
+import io.quorate.api.proto.PutResponse;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.api.proto.ResponseHeader;
+import io.quorate.api.proto.ResponseOp;
+import io.quorate.api.proto.TxnResponse;
+import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.RangeResult;
+
+/** Results into messages. */
+public final class Responses {
+    private final Node node;
+
+    public Responses(Node node) {
+        this.node = node;
+    }
+
+    /** The header of an answer: this member, its term and the store's revision (SE-27, SE-28). */
+    public ResponseHeader header(long revision) {
+        return ResponseHeader.newBuilder()
+                .setClusterId(node.clusterId())
+                .setMemberId(node.memberId())
+                .setRaftTerm(node.term())
+                .setRevision(revision)
+                .build();
+    }
+
+    public RangeResponse range(RangeResult result) {
+        return range(result, header(result.revision()));
+    }
+
+    public PutResponse put(Result.Put result) {
+        return put(result, header(result.revision()));
+    }
+
+    public DeleteRangeResponse deleteRange(Result.DeleteRange result) {
+        return deleteRange(result, header(result.revision()));
+    }
+
+    public TxnResponse txn(Result.Txn result) {
+        return txn(result, header(result.revision()));
+    }
+
+    public CompactionResponse compact(Result.Compact result) {
+        return CompactionResponse.newBuilder().setHeader(header(result.revision())).build();
+    }
+
+    /** The keys alone. */
+    public static RangeResponse.Builder keys(RangeResult result) {
+        RangeResponse.Builder response = RangeResponse.newBuilder();
+        for (io.quorate.engine.state.model.KeyValue kv : result.kvs()) {
+            response.addKvs(keyValue(kv));
+        }
+        return response;
+    }
+
+    private static RangeResponse range(RangeResult result, ResponseHeader header) {
+        return keys(result)
+                .setHeader(header)
+                .setMore(result.more())
+                .setCount(result.count())
+                .build();
+    }
+
+    private static PutResponse put(Result.Put result, ResponseHeader header) {
+        PutResponse.Builder response = PutResponse.newBuilder().setHeader(header);
+        if (result.previous() != null) {
+            response.setPrevKv(keyValue(result.previous()));
+        }
+        return response.build();
+    }
+
+    private static DeleteRangeResponse deleteRange(
+            Result.DeleteRange result, ResponseHeader header) {
+        DeleteRangeResponse.Builder response =
+                DeleteRangeResponse.newBuilder().setHeader(header).setDeleted(result.deleted());
+        for (io.quorate.engine.state.model.KeyValue kv : result.previous()) {
+            response.addPrevKvs(keyValue(kv));
+        }
+        return response.build();
+    }
+
+    private static TxnResponse txn(Result.Txn result, ResponseHeader header) {
+        TxnResponse.Builder response =
+                TxnResponse.newBuilder().setHeader(header).setSucceeded(result.succeeded());
+        for (Result.OpResult op : result.results()) {
+            response.addResponses(op(op));
+        }
+        return response.build();
+    }
+
+    /**
+     * One part of a transaction's answer. Inside a transaction a header tells the revision alone,
+     * and that of a nested one nothing (TX-19).
+     */
+    private static ResponseOp op(Result.OpResult result) {
+        ResponseOp.Builder op = ResponseOp.newBuilder();
+        return switch (result) {
+            case Result.RangeOpResult(var range) ->
+                    op.setResponseRange(range(range, revisionOnlyHeader(range.revision()))).build();
+            case Result.PutOpResult(var put) ->
+                    op.setResponsePut(put(put, revisionOnlyHeader(put.revision()))).build();
+            case Result.DeleteRangeOpResult(var delete) ->
+                    op.setResponseDeleteRange(
+                                    deleteRange(delete, revisionOnlyHeader(delete.revision())))
+                            .build();
+            case Result.TxnOpResult(var txn) ->
+                    op.setResponseTxn(txn(txn, ResponseHeader.getDefaultInstance())).build();
+        };
+    }
+
+    private static ResponseHeader revisionOnlyHeader(long revision) {
+        return ResponseHeader.newBuilder().setRevision(revision).build();
+    }
+
+    public static KeyValue keyValue(io.quorate.engine.state.model.KeyValue kv) {
+        return KeyValue.newBuilder()
+                .setKey(ZeroCopyBytes.of(kv.key()))
+                .setCreateRevision(kv.createRevision())
+                .setModRevision(kv.modRevision())
+                .setVersion(kv.version())
+                .setValue(ZeroCopyBytes.of(kv.value()))
+                .setLease(kv.lease())
+                .build();
+    }
+}

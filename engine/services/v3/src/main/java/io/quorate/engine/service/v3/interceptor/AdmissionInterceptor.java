@@ -1,0 +1,124 @@
+package io.quorate.engine.service.v3.interceptor;
+
+import io.grpc.InternalMetadata;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.quorate.api.metrics.Counter;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.service.v3.convert.GrpcStatuses;
+import io.quorate.engine.state.model.EtcdError;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+
+/**
+ * What a call must pass before it is served, in etcd's order (GS-12): the cluster knows its version
+ * (GS-14), the client's API version is text (GS-11), and there is a leader if the client insists
+ * (GS-09).
+ */
+public final class AdmissionInterceptor implements ServerInterceptor {
+    /** As bytes: as a string, gRPC would have replaced what is not ASCII. */
+    private static final Metadata.Key<byte[]> CLIENT_VERSION =
+            InternalMetadata.keyOf("client-api-version", new RawMarshaller());
+
+    private static final Metadata.Key<String> HAS_LEADER =
+            Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
+    private static final String UNKNOWN = "unknown";
+
+    /** Clients choose what they call themselves, so their number is bounded. */
+    private static final int MAX_VERSION_LABELS = 100;
+
+    private final BooleanSupplier capable;
+    private final BooleanSupplier hasLeader;
+    private final MetricRegistry metrics;
+    private final Map<String, Counter> unaryCounters = new ConcurrentHashMap<>();
+    private final Map<String, Counter> streamCounters = new ConcurrentHashMap<>();
+
+    /**
+     * @param capable whether the cluster knows its version
+     * @param hasLeader whether this member knows a leader
+     */
+    public AdmissionInterceptor(
+            BooleanSupplier capable, BooleanSupplier hasLeader, MetricRegistry metrics) {
+        this.capable = capable;
+        this.hasLeader = hasLeader;
+        this.metrics = metrics;
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        EtcdError rejection = check(call.getMethodDescriptor(), headers);
+        if (rejection == null) {
+            return next.startCall(call, headers);
+        }
+        call.close(GrpcStatuses.status(rejection), new Metadata());
+        return new ServerCall.Listener<>() {};
+    }
+
+    private EtcdError check(MethodDescriptor<?, ?> method, Metadata headers) {
+        if (!capable.getAsBoolean()) {
+            return EtcdError.NOT_CAPABLE;
+        }
+        byte[] raw = headers.get(CLIENT_VERSION);
+        String version = raw == null ? UNKNOWN : decodeUtf8(raw);
+        if (version == null) {
+            return EtcdError.INVALID_CLIENT_API_VERSION;
+        }
+        count(method.getType() == MethodDescriptor.MethodType.UNARY, version);
+        return requiresLeader(headers) && !hasLeader.getAsBoolean() ? EtcdError.NO_LEADER : null;
+    }
+
+    /** Whether the client wants to hear at once when there is no leader (GS-09). */
+    static boolean requiresLeader(Metadata headers) {
+        return "true".equals(headers.get(HAS_LEADER));
+    }
+
+    private static String decodeUtf8(byte[] raw) {
+        try {
+            return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(raw)).toString();
+        } catch (CharacterCodingException e) {
+            return null; // the caller's answer says so
+        }
+    }
+
+    private void count(boolean isUnary, String version) {
+        Map<String, Counter> counters = isUnary ? unaryCounters : streamCounters;
+        Counter counter = counters.get(version);
+        if (counter == null) {
+            String label = counters.size() < MAX_VERSION_LABELS ? version : UNKNOWN;
+            counter = counters.computeIfAbsent(label, v -> counter(isUnary, v));
+        }
+        counter.increment();
+    }
+
+    private Counter counter(boolean isUnary, String version) {
+        return metrics.counter(
+                "etcd_server_client_requests_total",
+                "The total number of client requests per client version.",
+                "client_api_version",
+                version,
+                "type",
+                isUnary ? "unary" : "stream");
+    }
+
+    private static final class RawMarshaller
+            implements InternalMetadata.TrustedAsciiMarshaller<byte[]> {
+        @Override
+        public byte[] toAsciiString(byte[] value) {
+            return value;
+        }
+
+        @Override
+        public byte[] parseAsciiString(byte[] serialized) {
+            return serialized;
+        }
+    }
+}

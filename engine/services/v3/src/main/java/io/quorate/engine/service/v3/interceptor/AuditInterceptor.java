@@ -1,0 +1,155 @@
+package io.quorate.engine.service.v3.interceptor;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.quorate.api.http.ConnectionAttributes;
+import io.quorate.api.proto.LeaseGrantResponse;
+import io.quorate.api.proto.MemberAddResponse;
+import io.quorate.api.proto.ResponseHeader;
+import io.quorate.engine.service.policy.AuditTargets;
+import io.quorate.engine.service.policy.AuditTrail;
+import io.quorate.engine.service.policy.ClientInfo;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.spi.audit.AuditRecord;
+
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Tells the audit log of calls when they end. It must be inside of the {@link AuthInterceptor}. */
+public final class AuditInterceptor implements ServerInterceptor {
+    private final AuditTrail trail;
+    private final AuthInterceptor authenticator;
+    private final InstantSource clock;
+
+    public AuditInterceptor(AuditTrail trail, AuthInterceptor authenticator, InstantSource clock) {
+        this.trail = trail;
+        this.authenticator = authenticator;
+        this.clock = clock;
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        AuditedCall<Q, A> audited = new AuditedCall<>(call, Context.current());
+        Context context = Context.current().withValue(AuditContext.KEY, audited.auditContext);
+        return new SimpleForwardingServerCallListener<>(
+                Contexts.interceptCall(context, audited, headers, next)) {
+            @Override
+            public void onMessage(Q message) {
+                if (audited.request == null) audited.request = message;
+                super.onMessage(message);
+            }
+
+            @Override
+            public void onCancel() {
+                audited.complete(Status.CANCELLED);
+                super.onCancel();
+            }
+        };
+    }
+
+    /** Whether a call failed because of who made it. */
+    private static boolean isDenied(Status status) {
+        return switch (status.getCode()) {
+            case PERMISSION_DENIED, UNAUTHENTICATED -> true;
+            default -> EtcdError.USER_EMPTY.message().equals(status.getDescription());
+        };
+    }
+
+    /** A call that is told once, with its first request. */
+    private final class AuditedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+        final AuditContext auditContext = new AuditContext(this::audit);
+        private final Context context;
+        private final AtomicBoolean completed = new AtomicBoolean();
+        volatile Q request;
+        private volatile A response;
+
+        AuditedCall(ServerCall<Q, A> call, Context context) {
+            super(call);
+            this.context = context;
+        }
+
+        @Override
+        public void sendMessage(A message) {
+            if (getMethodDescriptor().getType().serverSendsOneMessage()) response = message;
+            super.sendMessage(message);
+        }
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            complete(status);
+            super.close(status, trailers);
+        }
+
+        void complete(Status status) {
+            if (completed.compareAndSet(false, true)) audit(request, status);
+        }
+
+        /**
+         * @param message null for a call that ended before its request came
+         */
+        private void audit(Object message, Status status) {
+            String method = getMethodDescriptor().getFullMethodName();
+            if (!trail.shouldAudit(RequestInspector.isWrite(method, message), isDenied(status))) {
+                return;
+            }
+            AuditTargets targets = RequestInspector.targets(message);
+            if (response instanceof LeaseGrantResponse lease) {
+                targets = new AuditTargets().add("lease", Long.toHexString(lease.getID()));
+            } else if (response instanceof MemberAddResponse added) {
+                targets.add("member", Long.toHexString(added.getMember().getID()));
+            }
+            Attributes attributes = getAttributes();
+            ClientInfo client =
+                    ClientInfo.of(
+                            attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+                            attributes.get(ConnectionAttributes.CERTIFICATES));
+            String error = status.getDescription();
+            trail.add(
+                    new AuditRecord(
+                            clock.instant().truncatedTo(ChronoUnit.MILLIS),
+                            user(),
+                            client.certificate(),
+                            client.address(),
+                            "/" + method,
+                            targets.list(),
+                            targets.omitted(),
+                            revision(),
+                            status.getCode().name(),
+                            error == null ? "" : AuditTargets.truncate(error)));
+        }
+
+        /** Some calls are refused before their service asks for it. */
+        private String user() {
+            String known = auditContext.user();
+            if (known != null) return known;
+            try {
+                return context.call(() -> authenticator.current().user());
+            } catch (Exception unknown) {
+                return "";
+            }
+        }
+
+        private long revision() {
+            if (!(response instanceof Message message)) return 0;
+            FieldDescriptor header = message.getDescriptorForType().findFieldByName("header");
+            return header != null
+                            && message.getField(header) instanceof ResponseHeader responseHeader
+                    ? responseHeader.getRevision()
+                    : 0;
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package io.quorate.engine.service.v3.interceptor;
+
+import io.grpc.ForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.engine.service.v3.convert.GrpcStatuses;
+import io.quorate.engine.state.model.EtcdError;
+
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+
+/**
+ * What a learner serves (GS-13): reads that need no agreement, its status, and snapshots. Clients
+ * are to turn to another member for the rest.
+ */
+public final class LearnerInterceptor implements ServerInterceptor {
+    private static final Set<String> ALLOWED_METHODS =
+            Set.of(
+                    KVGrpc.getRangeMethod().getFullMethodName(),
+                    MaintenanceGrpc.getStatusMethod().getFullMethodName(),
+                    MaintenanceGrpc.getSnapshotMethod().getFullMethodName());
+
+    private final BooleanSupplier isLearner;
+
+    /**
+     * @param isLearner whether this member is one now
+     */
+    public LearnerInterceptor(BooleanSupplier isLearner) {
+        this.isLearner = isLearner;
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        if (!isLearner.getAsBoolean()) {
+            return next.startCall(call, headers);
+        }
+        MethodDescriptor<Q, A> method = call.getMethodDescriptor();
+        if (!ALLOWED_METHODS.contains(method.getFullMethodName())) {
+            reject(call);
+            return new ServerCall.Listener<>() {};
+        }
+        return new SerializableOnlyListener<>(call, next.startCall(call, headers));
+    }
+
+    private static void reject(ServerCall<?, ?> call) {
+        call.close(GrpcStatuses.status(EtcdError.NOT_SUPPORTED_FOR_LEARNER), new Metadata());
+    }
+
+    /** Lets no request by that needs the leader. */
+    private static final class SerializableOnlyListener<Q>
+            extends ForwardingServerCallListener.SimpleForwardingServerCallListener<Q> {
+        private final ServerCall<Q, ?> call;
+        private boolean rejected;
+
+        SerializableOnlyListener(ServerCall<Q, ?> call, ServerCall.Listener<Q> next) {
+            super(next);
+            this.call = call;
+        }
+
+        @Override
+        public void onMessage(Q request) {
+            if (request instanceof RangeRequest range && !range.getSerializable()) {
+                rejected = true;
+                reject(call);
+            } else {
+                super.onMessage(request);
+            }
+        }
+
+        @Override
+        public void onHalfClose() {
+            if (!rejected) super.onHalfClose();
+        }
+    }
+}

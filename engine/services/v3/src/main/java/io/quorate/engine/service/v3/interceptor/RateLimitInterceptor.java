@@ -1,0 +1,175 @@
+package io.quorate.engine.service.v3.interceptor;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrantRequest;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.engine.service.policy.RequestLimiter;
+import io.quorate.engine.service.policy.RequestLimiter.Permit;
+import io.quorate.engine.service.policy.RequestLimiter.RequestInfo;
+import io.quorate.engine.state.model.EtcdError;
+
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Holds calls back that are over a limit, and refuses those that waited in vain. Renewals of
+ * leases, locks and elections pass at any time, as do watches and all that operators do. It must be
+ * inside of the {@link AuthInterceptor}.
+ */
+public final class RateLimitInterceptor implements ServerInterceptor {
+    private static final Set<String> LIMITED_METHODS =
+            Set.of(
+                    KVGrpc.getRangeMethod().getFullMethodName(),
+                    KVGrpc.getRangeStreamMethod().getFullMethodName(),
+                    KVGrpc.getPutMethod().getFullMethodName(),
+                    KVGrpc.getDeleteRangeMethod().getFullMethodName(),
+                    KVGrpc.getTxnMethod().getFullMethodName(),
+                    LeaseGrpc.getLeaseGrantMethod().getFullMethodName(),
+                    LeaseGrpc.getLeaseTimeToLiveMethod().getFullMethodName(),
+                    LeaseGrpc.getLeaseLeasesMethod().getFullMethodName());
+
+    /** In the words that etcd has for a member with too much to do. */
+    private static final Status TOO_MANY_REQUESTS =
+            Status.RESOURCE_EXHAUSTED.withDescription(EtcdError.TOO_MANY_REQUESTS.message());
+
+    private final RequestLimiter limiter;
+    private final AuthInterceptor authenticator;
+
+    public RateLimitInterceptor(RequestLimiter limiter, AuthInterceptor authenticator) {
+        this.limiter = limiter;
+        this.authenticator = authenticator;
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        if (!LIMITED_METHODS.contains(call.getMethodDescriptor().getFullMethodName())) {
+            return next.startCall(call, headers);
+        }
+        LimitedCall<Q, A> limited = new LimitedCall<>(call);
+        return new SimpleForwardingServerCallListener<>(next.startCall(limited, headers)) {
+            private Q request;
+
+            @Override
+            public void onMessage(Q message) {
+                request = message;
+                super.onMessage(message);
+            }
+
+            /** The work begins here, so a client that is slow to end its request holds no place. */
+            @Override
+            public void onHalfClose() {
+                // The service itself answers a call that has no request, or more than one.
+                if (request == null
+                        || limited.ended
+                        || limited.admit(limiter.acquire(new GrpcRequestInfo(request)))) {
+                    super.onHalfClose();
+                } else {
+                    call.close(TOO_MANY_REQUESTS, new Metadata());
+                }
+            }
+
+            @Override
+            public void onCancel() {
+                limited.end();
+                super.onCancel();
+            }
+
+            @Override
+            public void onComplete() {
+                limited.end();
+                super.onComplete();
+            }
+        };
+    }
+
+    /** What a call is measured by; its user is looked for when a limit wants to know it. */
+    private final class GrpcRequestInfo implements RequestInfo {
+        private final MessageLite request;
+        private String user;
+
+        GrpcRequestInfo(Object request) {
+            this.request = (MessageLite) request;
+        }
+
+        /** Empty too for a client that the service will turn away. */
+        @Override
+        public String user() {
+            if (user == null) {
+                try {
+                    user = authenticator.current().user();
+                } catch (RuntimeException unknown) {
+                    user = "";
+                }
+            }
+            return user;
+        }
+
+        @Override
+        public boolean hasRole(String role) {
+            return authenticator.auth().hasRole(user(), role);
+        }
+
+        @Override
+        public boolean touchesPrefix(byte[] prefix) {
+            ByteString prefixBytes = ByteString.copyFrom(prefix);
+            return RequestInspector.anyKey(request, (key, end) -> key.startsWith(prefixBytes));
+        }
+
+        @Override
+        public long bytes() {
+            return request.getSerializedSize();
+        }
+
+        /** Each lock and each election begins with a lease. */
+        @Override
+        public boolean hasPriority() {
+            return request instanceof LeaseGrantRequest;
+        }
+    }
+
+    /** A call whose answers count, and which ends once. */
+    private static final class LimitedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+        private volatile Optional<Permit> permit = Optional.empty();
+        private volatile boolean ended;
+
+        LimitedCall(ServerCall<Q, A> call) {
+            super(call);
+        }
+
+        @Override
+        public void sendMessage(A response) {
+            permit.ifPresent(acquired ->
+                    acquired.recordResponse(((MessageLite) response).getSerializedSize()));
+            super.sendMessage(response);
+        }
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            end();
+            super.close(status, trailers);
+        }
+
+        /** Whether the limits have let it in. */
+        boolean admit(Optional<Permit> granted) {
+            permit = granted;
+            if (ended) end();
+            return granted.isPresent();
+        }
+
+        void end() {
+            ended = true;
+            permit.ifPresent(Permit::close);
+        }
+    }
+}

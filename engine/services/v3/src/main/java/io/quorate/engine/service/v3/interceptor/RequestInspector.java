@@ -1,0 +1,217 @@
+package io.quorate.engine.service.v3.interceptor;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.proto.AlarmRequest;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthRoleAddRequest;
+import io.quorate.api.proto.AuthRoleDeleteRequest;
+import io.quorate.api.proto.AuthRoleGetRequest;
+import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
+import io.quorate.api.proto.AuthRoleRevokePermissionRequest;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.AuthUserChangePasswordRequest;
+import io.quorate.api.proto.AuthUserDeleteRequest;
+import io.quorate.api.proto.AuthUserGetRequest;
+import io.quorate.api.proto.AuthUserGrantRoleRequest;
+import io.quorate.api.proto.AuthUserRevokeRoleRequest;
+import io.quorate.api.proto.AuthenticateRequest;
+import io.quorate.api.proto.ClusterGrpc;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrantRequest;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.LeaseKeepAliveRequest;
+import io.quorate.api.proto.LeaseRevokeRequest;
+import io.quorate.api.proto.LeaseTimeToLiveRequest;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.MemberPromoteRequest;
+import io.quorate.api.proto.MemberRemoveRequest;
+import io.quorate.api.proto.MemberUpdateRequest;
+import io.quorate.api.proto.MoveLeaderRequest;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchGrpc;
+import io.quorate.api.proto.election.CampaignRequest;
+import io.quorate.api.proto.election.ElectionGrpc;
+import io.quorate.api.proto.election.LeaderRequest;
+import io.quorate.api.proto.election.ProclaimRequest;
+import io.quorate.api.proto.election.ResignRequest;
+import io.quorate.api.proto.health.HealthGrpc;
+import io.quorate.api.proto.lock.LockRequest;
+import io.quorate.api.proto.lock.UnlockRequest;
+import io.quorate.engine.service.policy.AuditTargets;
+import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.stream.Stream;
+
+/**
+ * What requests are about. Each kind of request names here what may be told of it, so that no value
+ * and no password gets out by a field that is new.
+ */
+final class RequestInspector {
+    /** Calls that change nothing, whatever they ask for. All others count as changes. */
+    private static final Set<String> READ_ONLY_METHODS =
+            Set.of(
+                    KVGrpc.getRangeMethod().getFullMethodName(),
+                    KVGrpc.getRangeStreamMethod().getFullMethodName(),
+                    WatchGrpc.getWatchMethod().getFullMethodName(),
+                    LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName(),
+                    LeaseGrpc.getLeaseTimeToLiveMethod().getFullMethodName(),
+                    LeaseGrpc.getLeaseLeasesMethod().getFullMethodName(),
+                    ClusterGrpc.getMemberListMethod().getFullMethodName(),
+                    MaintenanceGrpc.getStatusMethod().getFullMethodName(),
+                    MaintenanceGrpc.getHashMethod().getFullMethodName(),
+                    MaintenanceGrpc.getHashKVMethod().getFullMethodName(),
+                    MaintenanceGrpc.getSnapshotMethod().getFullMethodName(),
+                    AuthGrpc.getAuthStatusMethod().getFullMethodName(),
+                    AuthGrpc.getUserGetMethod().getFullMethodName(),
+                    AuthGrpc.getUserListMethod().getFullMethodName(),
+                    AuthGrpc.getRoleGetMethod().getFullMethodName(),
+                    AuthGrpc.getRoleListMethod().getFullMethodName(),
+                    ElectionGrpc.getLeaderMethod().getFullMethodName(),
+                    ElectionGrpc.getObserveMethod().getFullMethodName(),
+                    HealthGrpc.getCheckMethod().getFullMethodName(),
+                    HealthGrpc.getListMethod().getFullMethodName(),
+                    HealthGrpc.getWatchMethod().getFullMethodName());
+
+    private RequestInspector() {}
+
+    /**
+     * Whether a call changes something, or would if it were done.
+     *
+     * @param method gRPC's full name of it
+     * @param request null for a call that ended before its request came
+     */
+    static boolean isWrite(String method, Object request) {
+        return switch (request) {
+            case TxnRequest txn -> ops(txn).anyMatch(op -> !op.hasRequestRange());
+            case AlarmRequest alarm -> alarm.getAction() != AlarmRequest.AlarmAction.GET;
+            case null, default -> !READ_ONLY_METHODS.contains(method);
+        };
+    }
+
+    /** The operations of both branches, those of nested transactions too. */
+    private static Stream<RequestOp> ops(TxnRequest txn) {
+        return Stream.of(txn.getSuccessList(), txn.getFailureList())
+                .flatMap(List::stream)
+                .flatMap(op -> op.hasRequestTxn() ? ops(op.getRequestTxn()) : Stream.of(op));
+    }
+
+    /**
+     * Whether a call reads or writes keys for which this holds.
+     *
+     * @param predicate gets a key and the end of its range, which is empty for a single key
+     */
+    static boolean anyKey(Object request, BiPredicate<ByteString, ByteString> predicate) {
+        return switch (request) {
+            case RangeRequest range -> predicate.test(range.getKey(), range.getRangeEnd());
+            case PutRequest put -> predicate.test(put.getKey(), ByteString.EMPTY);
+            case DeleteRangeRequest delete -> predicate.test(delete.getKey(), delete.getRangeEnd());
+            case TxnRequest txn -> ops(txn).anyMatch(op -> anyKey(operation(op), predicate));
+            default -> false;
+        };
+    }
+
+    private static Object operation(RequestOp op) {
+        return switch (op.getRequestCase()) {
+            case REQUEST_RANGE -> op.getRequestRange();
+            case REQUEST_PUT -> op.getRequestPut();
+            case REQUEST_DELETE_RANGE -> op.getRequestDeleteRange();
+            case REQUEST_TXN -> op.getRequestTxn();
+            case REQUEST_NOT_SET -> "";
+        };
+    }
+
+    /**
+     * What a request is about, for the audit log.
+     *
+     * @param request null for a call that ended before its request came
+     */
+    static AuditTargets targets(Object request) {
+        return targets(request, new AuditTargets());
+    }
+
+    private static AuditTargets targets(Object request, AuditTargets targets) {
+        return switch (request) {
+            case RangeRequest range -> keys(targets, range.getKey(), range.getRangeEnd());
+            case PutRequest put -> key(targets, put.getKey());
+            case DeleteRangeRequest delete -> keys(targets, delete.getKey(), delete.getRangeEnd());
+            case TxnRequest txn -> {
+                // Writes come first, as there may be no room for all.
+                ops(txn).sorted(Comparator.comparing(RequestOp::hasRequestRange))
+                        .forEach(op -> targets(operation(op), targets));
+                yield targets;
+            }
+
+            case WatchCreateRequest create -> keys(targets, create.getKey(), create.getRangeEnd());
+            case LockRequest lock -> key(targets, lock.getName());
+            case UnlockRequest unlock -> key(targets, unlock.getKey());
+            case CampaignRequest campaign -> key(targets, campaign.getName());
+            case ProclaimRequest proclaim -> key(targets, proclaim.getLeader().getKey());
+            case ResignRequest resign -> key(targets, resign.getLeader().getKey());
+            case LeaderRequest leader -> key(targets, leader.getName());
+            case LeaseGrantRequest grant -> lease(targets, grant.getID());
+            case LeaseRevokeRequest revoke -> lease(targets, revoke.getID());
+            case LeaseKeepAliveRequest keepAlive -> lease(targets, keepAlive.getID());
+            case LeaseTimeToLiveRequest ttl -> lease(targets, ttl.getID());
+            case MemberRemoveRequest remove -> member(targets, remove.getID());
+            case MemberUpdateRequest update -> member(targets, update.getID());
+            case MemberPromoteRequest promote -> member(targets, promote.getID());
+            case MoveLeaderRequest move -> member(targets, move.getTargetID());
+            case AlarmRequest alarm -> targets.add("alarm", alarm.getAlarm().name());
+            case null, default -> authTargets(request, targets);
+        };
+    }
+
+    private static AuditTargets authTargets(Object request, AuditTargets targets) {
+        return switch (request) {
+            case AuthenticateRequest login -> targets.add("user", login.getName());
+            case AuthUserAddRequest add -> targets.add("user", add.getName());
+            case AuthUserGetRequest get -> targets.add("user", get.getName());
+            case AuthUserDeleteRequest delete -> targets.add("user", delete.getName());
+            case AuthUserChangePasswordRequest change -> targets.add("user", change.getName());
+            case AuthUserGrantRoleRequest grant ->
+                    targets.add("user", grant.getUser()).add("role", grant.getRole());
+            case AuthUserRevokeRoleRequest revoke ->
+                    targets.add("user", revoke.getName()).add("role", revoke.getRole());
+            case AuthRoleAddRequest add -> targets.add("role", add.getName());
+            case AuthRoleGetRequest get -> targets.add("role", get.getRole());
+            case AuthRoleDeleteRequest delete -> targets.add("role", delete.getRole());
+            case AuthRoleGrantPermissionRequest grant ->
+                    keys(
+                            targets.add("role", grant.getName()),
+                            grant.getPerm().getKey(),
+                            grant.getPerm().getRangeEnd());
+            case AuthRoleRevokePermissionRequest revoke ->
+                    keys(
+                            targets.add("role", revoke.getRole()),
+                            revoke.getKey(),
+                            revoke.getRangeEnd());
+            case null, default -> targets;
+        };
+    }
+
+    private static AuditTargets key(AuditTargets targets, ByteString key) {
+        return targets.key(ZeroCopyBytes.of(key));
+    }
+
+    private static AuditTargets keys(AuditTargets targets, ByteString key, ByteString end) {
+        return targets.keys(ZeroCopyBytes.of(key), ZeroCopyBytes.of(end));
+    }
+
+    private static AuditTargets lease(AuditTargets targets, long id) {
+        return targets.add("lease", Long.toHexString(id));
+    }
+
+    private static AuditTargets member(AuditTargets targets, long id) {
+        return targets.add("member", Long.toHexString(id));
+    }
+}

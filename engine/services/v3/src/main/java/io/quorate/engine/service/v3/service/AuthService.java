@@ -1,0 +1,346 @@
+package io.quorate.engine.service.v3.service;
+
+import io.grpc.stub.StreamObserver;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.proto.AuthDisableRequest;
+import io.quorate.api.proto.AuthDisableResponse;
+import io.quorate.api.proto.AuthEnableRequest;
+import io.quorate.api.proto.AuthEnableResponse;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthRoleAddRequest;
+import io.quorate.api.proto.AuthRoleAddResponse;
+import io.quorate.api.proto.AuthRoleDeleteRequest;
+import io.quorate.api.proto.AuthRoleDeleteResponse;
+import io.quorate.api.proto.AuthRoleGetRequest;
+import io.quorate.api.proto.AuthRoleGetResponse;
+import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
+import io.quorate.api.proto.AuthRoleGrantPermissionResponse;
+import io.quorate.api.proto.AuthRoleListRequest;
+import io.quorate.api.proto.AuthRoleListResponse;
+import io.quorate.api.proto.AuthRoleRevokePermissionRequest;
+import io.quorate.api.proto.AuthRoleRevokePermissionResponse;
+import io.quorate.api.proto.AuthStatusRequest;
+import io.quorate.api.proto.AuthStatusResponse;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.AuthUserAddResponse;
+import io.quorate.api.proto.AuthUserChangePasswordRequest;
+import io.quorate.api.proto.AuthUserChangePasswordResponse;
+import io.quorate.api.proto.AuthUserDeleteRequest;
+import io.quorate.api.proto.AuthUserDeleteResponse;
+import io.quorate.api.proto.AuthUserGetRequest;
+import io.quorate.api.proto.AuthUserGetResponse;
+import io.quorate.api.proto.AuthUserGrantRoleRequest;
+import io.quorate.api.proto.AuthUserGrantRoleResponse;
+import io.quorate.api.proto.AuthUserListRequest;
+import io.quorate.api.proto.AuthUserListResponse;
+import io.quorate.api.proto.AuthUserRevokeRoleRequest;
+import io.quorate.api.proto.AuthUserRevokeRoleResponse;
+import io.quorate.api.proto.AuthenticateRequest;
+import io.quorate.api.proto.AuthenticateResponse;
+import io.quorate.api.proto.ResponseHeader;
+import io.quorate.engine.auth.Passwords;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.service.v3.convert.Responses;
+import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
+import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
+import io.quorate.engine.state.auth.AuthState;
+import io.quorate.engine.state.command.AuthCommand;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.Permission;
+
+import java.lang.System.Logger.Level;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Users and roles (AU-*). Every request becomes an {@link AuthCommand}; the right to it is checked
+ * when it is applied. Passwords end here: the log has hashes alone.
+ */
+public final class AuthService extends AuthGrpc.AuthImplBase {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
+
+    private final Node node;
+    private final AuthInterceptor authenticator;
+    private final Passwords passwords;
+    private final Responses responses;
+
+    public AuthService(
+            Node node, AuthInterceptor authenticator, Passwords passwords, Responses responses) {
+        this.node = node;
+        this.authenticator = authenticator;
+        this.passwords = passwords;
+        this.responses = responses;
+    }
+
+    @Override
+    public void authEnable(AuthEnableRequest request, StreamObserver<AuthEnableResponse> observer) {
+        update(
+                observer,
+                new AuthCommand.Enable(),
+                header -> AuthEnableResponse.newBuilder().setHeader(header).build());
+    }
+
+    @Override
+    public void authDisable(
+            AuthDisableRequest request, StreamObserver<AuthDisableResponse> observer) {
+        update(
+                observer,
+                new AuthCommand.Disable(),
+                header -> AuthDisableResponse.newBuilder().setHeader(header).build());
+    }
+
+    /** Answers to any caller whether auth is on (AU-03). */
+    @Override
+    public void authStatus(AuthStatusRequest request, StreamObserver<AuthStatusResponse> observer) {
+        UnaryCalls.respond(
+                observer,
+                () -> {
+                    var status = (Result.AuthStatus) propose(new AuthCommand.Status());
+                    return AuthStatusResponse.newBuilder()
+                            .setHeader(responses.header(status.revision()))
+                            .setEnabled(status.enabled())
+                            .setAuthRevision(status.authRevision())
+                            .build();
+                });
+    }
+
+    /** Gives a token for a name and its password (AU-04). */
+    @Override
+    public void authenticate(
+            AuthenticateRequest request, StreamObserver<AuthenticateResponse> observer) {
+        UnaryCalls.respond(observer, () -> authenticate(request.getName(), request.getPassword()));
+    }
+
+    private AuthenticateResponse authenticate(String user, String password) {
+        node.authentication().sync(node::readBarrier).join();
+        while (true) {
+            AuthState checkedState = authenticator.auth();
+            requirePassword(checkedState, user, password);
+            AuthCommand.Authenticate command = node.authentication().authenticate(user);
+            var result = (Result.Authenticated) node.propose(command).join();
+            String token = node.authentication().token(command, result);
+            // The password may have been changed while it was checked.
+            if (checkedState.revision() == authenticator.auth().revision()) {
+                return AuthenticateResponse.newBuilder()
+                        .setHeader(responses.header(result.revision()))
+                        .setToken(token)
+                        .build();
+            }
+            LOG.log(Level.INFO, "revision when password checked became stale; retrying");
+        }
+    }
+
+    private void requirePassword(AuthState auth, String user, String password) {
+        try {
+            if (!passwords.matches(password, auth.passwordHash(user))) {
+                throw EtcdError.AUTH_FAILED.exception();
+            }
+        } catch (EtcdException rejection) {
+            if (rejection.error() != EtcdError.AUTH_NOT_ENABLED) {
+                LOG.log(
+                        Level.WARNING,
+                        "invalid authentication was requested",
+                        LogFields.of("user", user, "error", rejection.getMessage()));
+            }
+            throw rejection;
+        }
+    }
+
+    /** Adds a user; an empty password is one too (AU-05, SE-112). */
+    @Override
+    public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> observer) {
+        UnaryCalls.respond(
+                observer,
+                () -> {
+                    boolean noPassword = request.getOptions().getNoPassword();
+                    String hash = noPassword ? "" : passwords.hash(request.getPassword());
+                    ResponseHeader header =
+                            update(new AuthCommand.UserAdd(request.getName(), hash, noPassword));
+                    return AuthUserAddResponse.newBuilder().setHeader(header).build();
+                });
+    }
+
+    /** Lists the roles of a user (AU-07). */
+    @Override
+    public void userGet(AuthUserGetRequest request, StreamObserver<AuthUserGetResponse> observer) {
+        UnaryCalls.respond(
+                observer,
+                () -> {
+                    var user = (Result.Names) propose(new AuthCommand.UserGet(request.getName()));
+                    return AuthUserGetResponse.newBuilder()
+                            .setHeader(responses.header(user.revision()))
+                            .addAllRoles(user.names())
+                            .build();
+                });
+    }
+
+    /** Lists the users (AU-08). */
+    @Override
+    public void userList(
+            AuthUserListRequest request, StreamObserver<AuthUserListResponse> observer) {
+        UnaryCalls.respond(
+                observer,
+                () -> {
+                    var users = (Result.Names) propose(new AuthCommand.UserList());
+                    return AuthUserListResponse.newBuilder()
+                            .setHeader(responses.header(users.revision()))
+                            .addAllUsers(users.names())
+                            .build();
+                });
+    }
+
+    @Override
+    public void userDelete(
+            AuthUserDeleteRequest request, StreamObserver<AuthUserDeleteResponse> observer) {
+        update(
+                observer,
+                new AuthCommand.UserDelete(request.getName()),
+                header -> AuthUserDeleteResponse.newBuilder().setHeader(header).build());
+    }
+
+    /** Gives a user another password (AU-10). */
+    @Override
+    public void userChangePassword(
+            AuthUserChangePasswordRequest request,
+            StreamObserver<AuthUserChangePasswordResponse> observer) {
+        UnaryCalls.respond(
+                observer,
+                () -> {
+                    String password = request.getPassword();
+                    String hash =
+                            password.isEmpty()
+                                    ? request.getHashedPassword()
+                                    : passwords.hash(password);
+                    ResponseHeader header =
+                            update(new AuthCommand.UserChangePassword(request.getName(), hash));
+                    return AuthUserChangePasswordResponse.newBuilder().setHeader(header).build();
+                });
+    }
+
+    @Override
+    public void userGrantRole(
+            AuthUserGrantRoleRequest request, StreamObserver<AuthUserGrantRoleResponse> observer) {
+        update(
+                observer,
+                new AuthCommand.UserGrantRole(request.getUser(), request.getRole()),
+                header -> AuthUserGrantRoleResponse.newBuilder().setHeader(header).build());
+    }
+
+    @Override
+    public void userRevokeRole(
+            AuthUserRevokeRoleRequest request,
+            StreamObserver<AuthUserRevokeRoleResponse> observer) {
+        update(
+                observer,
+                new AuthCommand.UserRevokeRole(request.getName(), request.getRole()),
+                header -> AuthUserRevokeRoleResponse.newBuilder().setHeader(header).build());
+    }
+
+    @Override
+    public void roleAdd(AuthRoleAddRequest request, StreamObserver<AuthRoleAddResponse> observer) {
+        update(
+                observer,
+                new AuthCommand.RoleAdd(request.getName()),
+                header -> AuthRoleAddResponse.newBuilder().setHeader(header).build());
+    }
+
+    /** Lists the permissions of a role (AU-14). */
+    @Override
+    public void roleGet(AuthRoleGetRequest request, StreamObserver<AuthRoleGetResponse> observer) {
+        UnaryCalls.respond(
+                observer,
+                () -> {
+                    var role =
+                            (Result.Permissions)
+                                    propose(new AuthCommand.RoleGet(request.getRole()));
+                    AuthRoleGetResponse.Builder response =
+                            AuthRoleGetResponse.newBuilder()
+                                    .setHeader(responses.header(role.revision()));
+                    role.permissions().forEach(granted -> response.addPerm(permission(granted)));
+                    return response.build();
+                });
+    }
+
+    /** Lists the roles (AU-08). */
+    @Override
+    public void roleList(
+            AuthRoleListRequest request, StreamObserver<AuthRoleListResponse> observer) {
+        UnaryCalls.respond(
+                observer,
+                () -> {
+                    var roles = (Result.Names) propose(new AuthCommand.RoleList());
+                    return AuthRoleListResponse.newBuilder()
+                            .setHeader(responses.header(roles.revision()))
+                            .addAllRoles(roles.names())
+                            .build();
+                });
+    }
+
+    @Override
+    public void roleDelete(
+            AuthRoleDeleteRequest request, StreamObserver<AuthRoleDeleteResponse> observer) {
+        update(
+                observer,
+                new AuthCommand.RoleDelete(request.getRole()),
+                header -> AuthRoleDeleteResponse.newBuilder().setHeader(header).build());
+    }
+
+    /** Gives a role a permission for a range of keys (AU-16). */
+    @Override
+    public void roleGrantPermission(
+            AuthRoleGrantPermissionRequest request,
+            StreamObserver<AuthRoleGrantPermissionResponse> observer) {
+        Optional<Permission> permission =
+                request.hasPerm()
+                        ? Optional.of(
+                                new Permission(
+                                        request.getPerm().getPermTypeValue(),
+                                        ZeroCopyBytes.of(request.getPerm().getKey()),
+                                        ZeroCopyBytes.of(request.getPerm().getRangeEnd())))
+                        : Optional.empty();
+        update(
+                observer,
+                new AuthCommand.RoleGrantPermission(request.getName(), permission),
+                header -> AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build());
+    }
+
+    /** Takes the permission for a range of keys from a role (AU-18). */
+    @Override
+    public void roleRevokePermission(
+            AuthRoleRevokePermissionRequest request,
+            StreamObserver<AuthRoleRevokePermissionResponse> observer) {
+        update(
+                observer,
+                new AuthCommand.RoleRevokePermission(
+                        request.getRole(),
+                        ZeroCopyBytes.of(request.getKey()),
+                        ZeroCopyBytes.of(request.getRangeEnd())),
+                header -> AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build());
+    }
+
+    private static io.quorate.api.proto.auth.Permission permission(Permission permission) {
+        return io.quorate.api.proto.auth.Permission.newBuilder()
+                .setPermTypeValue(permission.type())
+                .setKey(ZeroCopyBytes.of(permission.key()))
+                .setRangeEnd(ZeroCopyBytes.of(permission.rangeEnd()))
+                .build();
+    }
+
+    private <A> void update(
+            StreamObserver<A> observer,
+            AuthCommand command,
+            Function<ResponseHeader, A> toResponse) {
+        UnaryCalls.respond(observer, () -> toResponse.apply(update(command)));
+    }
+
+    /** Makes a change, whose answer is a header alone (AU-20). */
+    private ResponseHeader update(AuthCommand command) {
+        return responses.header(propose(command).revision());
+    }
+
+    private Result propose(AuthCommand command) {
+        return node.propose(command, authenticator.linearizable()).join();
+    }
+}

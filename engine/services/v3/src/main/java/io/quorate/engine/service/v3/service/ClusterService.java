@@ -1,0 +1,166 @@
+package io.quorate.engine.service.v3.service;
+
+import io.grpc.stub.StreamObserver;
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.proto.ClusterGrpc;
+import io.quorate.api.proto.Member;
+import io.quorate.api.proto.MemberAddRequest;
+import io.quorate.api.proto.MemberAddResponse;
+import io.quorate.api.proto.MemberListRequest;
+import io.quorate.api.proto.MemberListResponse;
+import io.quorate.api.proto.MemberPromoteRequest;
+import io.quorate.api.proto.MemberPromoteResponse;
+import io.quorate.api.proto.MemberRemoveRequest;
+import io.quorate.api.proto.MemberRemoveResponse;
+import io.quorate.api.proto.MemberUpdateRequest;
+import io.quorate.api.proto.MemberUpdateResponse;
+import io.quorate.api.proto.ResponseHeader;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.service.v3.convert.Responses;
+import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.RequestValidator;
+import io.quorate.engine.state.model.EtcdError;
+
+import java.time.InstantSource;
+import java.util.List;
+
+/** The members (CL-*). */
+public final class ClusterService extends ClusterGrpc.ClusterImplBase {
+    /** Headers of this service tell no revision: the members do not depend on the keys (CL-12). */
+    private static final long NO_REVISION = 0;
+
+    private final Node node;
+    private final AuthInterceptor authenticator;
+    private final Responses responses;
+    private final InstantSource clock;
+
+    /**
+     * @param clock makes the ids of new members differ from those of old ones with the same URLs
+     */
+    public ClusterService(
+            Node node, AuthInterceptor authenticator, Responses responses, InstantSource clock) {
+        this.node = node;
+        this.authenticator = authenticator;
+        this.responses = responses;
+        this.clock = clock;
+    }
+
+    /** Adds a member, also as a learner (CL-01 to CL-06). */
+    @Override
+    public void memberAdd(MemberAddRequest request, StreamObserver<MemberAddResponse> observer) {
+        UnaryCalls.respond(
+                observer,
+                () -> {
+                    List<String> urls = validatedUrls(request.getPeerURLsList());
+                    long id = MemberIds.joiningMember(urls, clock.instant().getEpochSecond());
+                    var added =
+                            new io.quorate.engine.state.model.Member(
+                                    id, "", urls, List.of(), request.getIsLearner());
+                    authenticator.requireRootToPropose();
+                    node.reconfigure(new Command.MemberAdd(added)).join();
+                    return MemberAddResponse.newBuilder()
+                            .setHeader(header())
+                            .setMember(member(added))
+                            .addAllMembers(members())
+                            .build();
+                });
+    }
+
+    /** Removes a member (CL-07). */
+    @Override
+    public void memberRemove(
+            MemberRemoveRequest request, StreamObserver<MemberRemoveResponse> observer) {
+        UnaryCalls.respond(
+                observer,
+                () -> {
+                    authenticator.requireRootToPropose();
+                    node.reconfigure(new Command.MemberRemove(request.getID())).join();
+                    return MemberRemoveResponse.newBuilder()
+                            .setHeader(header())
+                            .addAllMembers(members())
+                            .build();
+                });
+    }
+
+    /** Gives a member other peer URLs (CL-08). */
+    @Override
+    public void memberUpdate(
+            MemberUpdateRequest request, StreamObserver<MemberUpdateResponse> observer) {
+        UnaryCalls.respond(
+                observer,
+                () -> {
+                    List<String> urls = validatedUrls(request.getPeerURLsList());
+                    authenticator.requireRootToPropose();
+                    node.reconfigure(new Command.MemberUpdate(request.getID(), urls)).join();
+                    return MemberUpdateResponse.newBuilder()
+                            .setHeader(header())
+                            .addAllMembers(members())
+                            .build();
+                });
+    }
+
+    /** Makes a learner a voter, when it has nearly all of the leader's log (CL-10, CL-11). */
+    @Override
+    public void memberPromote(
+            MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> observer) {
+        UnaryCalls.respond(
+                observer,
+                () -> {
+                    authenticator.requireRootToPropose();
+                    node.reconfigure(
+                                    new Command.MemberPromote(request.getID()),
+                                    authenticator.token())
+                            .join();
+                    return MemberPromoteResponse.newBuilder()
+                            .setHeader(header())
+                            .addAllMembers(members())
+                            .build();
+                });
+    }
+
+    /** Lists the members; one that has not started has no name yet (CL-09, CL-14). */
+    @Override
+    public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> observer) {
+        UnaryCalls.respond(
+                observer,
+                () -> {
+                    if (request.getLinearizable()) {
+                        node.readBarrier().join();
+                    }
+                    authenticator.requireUser();
+                    return MemberListResponse.newBuilder()
+                            .setHeader(header())
+                            .addAllMembers(members())
+                            .build();
+                });
+    }
+
+    private ResponseHeader header() {
+        return responses.header(NO_REVISION);
+    }
+
+    private List<Member> members() {
+        return node.state().members().stream().map(ClusterService::member).toList();
+    }
+
+    /** The URLs in ascending order, as etcd keeps them (CL-02). */
+    private static List<String> validatedUrls(List<String> peerUrls) {
+        try {
+            return RequestValidator.peerUrls(peerUrls);
+        } catch (InvalidValueException e) {
+            throw EtcdError.BAD_MEMBER_URLS.exception();
+        }
+    }
+
+    private static Member member(io.quorate.engine.state.model.Member member) {
+        return Member.newBuilder()
+                .setID(member.id())
+                .setName(member.name())
+                .addAllPeerURLs(member.peerUrls())
+                .addAllClientURLs(member.clientUrls())
+                .setIsLearner(member.learner())
+                .build();
+    }
+}

@@ -1,0 +1,124 @@
+package io.quorate.engine.service.v3.service;
+
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.api.http.grpc.server.CoalescingTask;
+import io.quorate.api.http.http2.SendBatch;
+import io.quorate.api.proto.LeaseKeepAliveRequest;
+import io.quorate.api.proto.LeaseKeepAliveResponse;
+import io.quorate.engine.service.v3.convert.GrpcStatuses;
+
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
+
+/**
+ * Serves one LeaseKeepAlive stream. Up to {@link #WINDOW} renewals run concurrently, and responses
+ * are sent in request order, as in etcd: gRPC proxies match them by position. The first failed
+ * renewal ends the stream, after the responses that precede it.
+ *
+ * <p>Backpressure: no further request is read while the window is full or the client does not read
+ * its responses.
+ */
+final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
+    /** Allows 10,000 renewals per second at a round-trip time of 100 ms to the leader. */
+    static final int WINDOW = 1024;
+
+    private final ServerCallStreamObserver<LeaseKeepAliveResponse> observer;
+    private final LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew;
+
+    /** Sending may block, so it must not run on the thread that completes a renewal. */
+    private final CoalescingTask sender =
+            new CoalescingTask(
+                    task -> Thread.ofVirtual().name("lease-keep-alive").start(task), this::send);
+
+    // Guarded by this, as are the calls to the observer.
+    private final Queue<CompletableFuture<LeaseKeepAliveResponse>> inFlight = new ArrayDeque<>();
+    private int credit;
+    private boolean halfClosed;
+    private boolean ended;
+
+    /** Whether a request was rejected, so that later ones are ignored. Listener callbacks only. */
+    private boolean rejected;
+
+    /**
+     * @param renew starts the renewal of a lease; called in the RPC's context; may throw
+     */
+    KeepAliveStream(
+            ServerCallStreamObserver<LeaseKeepAliveResponse> observer,
+            LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew) {
+        this.observer = observer;
+        this.renew = renew;
+        observer.setOnCancelHandler(this::end);
+        observer.setOnReadyHandler(this::send);
+        observer.disableAutoRequest();
+        observer.request(WINDOW);
+    }
+
+    @Override
+    public void onNext(LeaseKeepAliveRequest request) {
+        if (rejected || hasEnded()) return;
+        CompletableFuture<LeaseKeepAliveResponse> response;
+        try {
+            response = renew.apply(request.getID());
+        } catch (RuntimeException failure) {
+            rejected = true;
+            response = CompletableFuture.failedFuture(failure);
+        }
+        synchronized (this) {
+            inFlight.add(response);
+        }
+        // On the leader most renewals complete at once and need no other thread.
+        if (response.isDone()) send();
+        else response.whenComplete((done, failure) -> sender.schedule());
+    }
+
+    @Override
+    public synchronized void onCompleted() {
+        halfClosed = true;
+        send();
+    }
+
+    @Override
+    public void onError(Throwable cancelled) {
+        end();
+    }
+
+    private synchronized boolean hasEnded() {
+        return ended;
+    }
+
+    private synchronized void end() {
+        ended = true;
+        inFlight.clear();
+    }
+
+    private synchronized void send() {
+        if (ended) return;
+        try {
+            SendBatch.run(this::sendCompleted);
+        } catch (RuntimeException failure) {
+            end();
+            if (!observer.isCancelled()) {
+                observer.onError(GrpcStatuses.status(failure).asRuntimeException());
+            }
+            return;
+        }
+        if (halfClosed && inFlight.isEmpty()) {
+            end();
+            observer.onCompleted();
+        } else if (credit > 0 && observer.isReady()) {
+            int requests = credit;
+            credit = 0;
+            observer.request(requests);
+        }
+    }
+
+    private void sendCompleted() {
+        while (!inFlight.isEmpty() && inFlight.peek().isDone()) {
+            observer.onNext(inFlight.remove().join());
+            credit++;
+        }
+    }
+}

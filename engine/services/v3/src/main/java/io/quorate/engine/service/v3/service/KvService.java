@@ -1,0 +1,191 @@
+package io.quorate.engine.service.v3.service;
+
+import io.grpc.Context;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.api.proto.CompactionRequest;
+import io.quorate.api.proto.CompactionResponse;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.DeleteRangeResponse;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.PutResponse;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.api.proto.RangeStreamResponse;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.TxnResponse;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.service.v3.convert.GrpcStatuses;
+import io.quorate.engine.service.v3.convert.Requests;
+import io.quorate.engine.service.v3.convert.Responses;
+import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.RequestValidator;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.RangeQuery;
+
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Keys and values (KV-*, TX-*). A request is checked, becomes a command or a query, and the result
+ * becomes the answer; what a command means is decided by the state alone.
+ */
+public final class KvService extends KVGrpc.KVImplBase {
+    private final Node node;
+    private final AuthInterceptor authenticator;
+    private final ServiceSettings settings;
+    private final Responses responses;
+    private final ReadMetrics readMetrics;
+
+    public KvService(
+            Node node,
+            AuthInterceptor authenticator,
+            ServiceSettings settings,
+            Responses responses,
+            ReadMetrics readMetrics) {
+        this.node = node;
+        this.authenticator = authenticator;
+        this.settings = settings;
+        this.responses = responses;
+        this.readMetrics = readMetrics;
+    }
+
+    @Override
+    public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
+        UnaryCalls.respond(
+                observer,
+                () -> {
+                    RangeQuery query = Requests.range(request);
+                    RequestValidator.check(query);
+                    BooleanSupplier cancelled = cancellation(observer);
+                    return responses.range(
+                            readMetrics.range(() -> {
+                                awaitReadable(request.getSerializable());
+                                return authorizedRead(
+                                        caller -> authenticator.auth().requireRead(caller, query),
+                                        () ->
+                                                readMetrics.lookup(() ->
+                                                        node.state().range(query, cancelled)));
+                            }));
+                });
+    }
+
+    @Override
+    public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> observer) {
+        ServerCallStreamObserver<RangeStreamResponse> stream =
+                (ServerCallStreamObserver<RangeStreamResponse>) observer;
+        RangeStreamSender streaming = new RangeStreamSender(responses, stream);
+        stream.setOnCancelHandler(() -> {});
+        stream.setOnReadyHandler(streaming);
+        try {
+            RangeQuery query = Requests.range(request);
+            RequestValidator.checkStream(query);
+            awaitReadable(request.getSerializable());
+            Caller caller = authenticator.current();
+            authenticator.auth().requireRead(caller, query);
+            streaming.begin(
+                    node.state().rangeStream(query, settings.maxRequestBytes()),
+                    () -> authenticator.auth().requireCurrentRevision(caller));
+        } catch (RuntimeException failure) {
+            observer.onError(GrpcStatuses.status(failure).asRuntimeException());
+        }
+    }
+
+    @Override
+    public void put(PutRequest request, StreamObserver<PutResponse> observer) {
+        UnaryCalls.respond(
+                observer,
+                () -> {
+                    Command.Put put = Requests.put(request);
+                    RequestValidator.check(put);
+                    return responses.put((Result.Put) propose(put));
+                });
+    }
+
+    @Override
+    public void deleteRange(
+            DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> observer) {
+        UnaryCalls.respond(
+                observer,
+                () -> {
+                    Command.DeleteRange delete = Requests.deleteRange(request);
+                    RequestValidator.check(delete);
+                    return responses.deleteRange((Result.DeleteRange) propose(delete));
+                });
+    }
+
+    @Override
+    public void txn(TxnRequest request, StreamObserver<TxnResponse> observer) {
+        UnaryCalls.respond(observer, () -> responses.txn(txn(request)));
+    }
+
+    @Override
+    public void compact(CompactionRequest request, StreamObserver<CompactionResponse> observer) {
+        UnaryCalls.respond(
+                observer,
+                () -> {
+                    authenticator.requireRootToPropose();
+                    return responses.compact(compact(Requests.compact(request)));
+                });
+    }
+
+    /**
+     * Does a transaction. Without a write in either branch the log has nothing to learn (TX-22).
+     */
+    private Result.Txn txn(TxnRequest request) {
+        Command.Txn txn = Requests.txn(request);
+        RequestValidator.check(txn, settings.maxTxnOps());
+        if (!RequestValidator.isReadOnly(txn)) {
+            return (Result.Txn) propose(txn);
+        }
+        awaitReadable(Requests.serializable(request));
+        return authorizedRead(
+                caller -> node.state().requirePermission(caller, txn),
+                () -> readMetrics.readOnlyTxn(() -> node.state().txn(txn)));
+    }
+
+    private Result.Compact compact(Command.Compact compact) {
+        Result.Compact result = (Result.Compact) propose(compact);
+        if (compact.physical()) {
+            node.state().whenCompacted(compact.revision()).join();
+        }
+        return result;
+    }
+
+    private Result propose(Command command) {
+        return node.propose(command, authenticator.current()).join();
+    }
+
+    /**
+     * A read for a caller that has the right to it. The check afterwards is for callers that have
+     * lost it meanwhile, and whose read might have seen what came after that.
+     */
+    private <T> T authorizedRead(Consumer<Caller> check, Supplier<T> read) {
+        Caller caller = authenticator.current();
+        check.accept(caller);
+        T response = read.get();
+        authenticator.auth().requireCurrentRevision(caller);
+        return response;
+    }
+
+    /**
+     * Whether the client has given the call up (KV-24). The context tells at once; the observer of
+     * some servers only when the call's thread is free to hear it.
+     */
+    private static BooleanSupplier cancellation(StreamObserver<?> observer) {
+        Context context = Context.current();
+        ServerCallStreamObserver<?> call = (ServerCallStreamObserver<?>) observer;
+        return () -> context.isCancelled() || call.isCancelled();
+    }
+
+    /** Waits until a linearizable read may begin; a serializable one may at once (KV-21, KV-22). */
+    private void awaitReadable(boolean serializable) {
+        if (!serializable) {
+            node.readBarrier().join();
+        }
+    }
+}

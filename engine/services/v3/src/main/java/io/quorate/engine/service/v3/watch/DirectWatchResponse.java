@@ -1,0 +1,195 @@
+package io.quorate.engine.service.v3.watch;
+
+import com.google.protobuf.CodedOutputStream;
+
+import io.grpc.Drainable;
+import io.grpc.KnownLength;
+import io.grpc.MethodDescriptor;
+import io.quorate.api.proto.ResponseHeader;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.engine.state.watch.WatchEvent;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A WatchResponse on its way to the wire. Events are in the wire form already, one copy for all
+ * watches that see them; they are copied once more, into the frames of each call, without a message
+ * object being built for each.
+ *
+ * @param head all fields but fragment and events
+ * @param fragment whether more of the same message follows (WA-21)
+ * @param includePrevKv whether events tell what was before them (WA-15)
+ */
+record DirectWatchResponse(
+        WatchResponse head, boolean fragment, List<WatchEvent> events, boolean includePrevKv) {
+    private static final int KV_TAG_BYTES = 1;
+    private static final int DELETE = 1;
+
+    /** An answer without events. */
+    static DirectWatchResponse of(ResponseHeader header, WatchResponse.Builder fields) {
+        return new DirectWatchResponse(fields.setHeader(header).build(), false, List.of(), false);
+    }
+
+    /**
+     * The answer in parts of less than so many bytes, each of at least one event (WA-21).
+     *
+     * @param maxBytes a part reaches it only with a single event
+     */
+    List<DirectWatchResponse> fragments(long maxBytes) {
+        if (events.size() < 2 || size() < maxBytes) {
+            return List.of(this);
+        }
+        int overhead = head.getSerializedSize() + CodedOutputStream.computeBoolSize(7, true);
+        List<DirectWatchResponse> fragments = new ArrayList<>();
+        int from = 0;
+        long size = overhead;
+        for (int index = 0; index < events.size(); index++) {
+            int bytes = fieldSize(events.get(index));
+            if (index > from && size + bytes >= maxBytes) {
+                fragments.add(
+                        new DirectWatchResponse(
+                                head, true, events.subList(from, index), includePrevKv));
+                from = index;
+                size = overhead;
+            }
+            size += bytes;
+        }
+        fragments.add(
+                new DirectWatchResponse(
+                        head, false, events.subList(from, events.size()), includePrevKv));
+        return fragments;
+    }
+
+    /** Bytes on the wire. */
+    int size() {
+        long size = head.getSerializedSize();
+        if (fragment) {
+            size += CodedOutputStream.computeBoolSize(7, true);
+        }
+        for (WatchEvent event : events) {
+            size += fieldSize(event);
+        }
+        return Math.toIntExact(size);
+    }
+
+    private int fieldSize(WatchEvent event) {
+        int size = eventSize(event);
+        return CodedOutputStream.computeTagSize(11)
+                + CodedOutputStream.computeUInt32SizeNoTag(size)
+                + size;
+    }
+
+    private int eventSize(WatchEvent event) {
+        int size = event.isDelete() ? CodedOutputStream.computeEnumSize(1, DELETE) : 0;
+        size += bytesSize(event.keyValue());
+        byte[] prevKv = prevKv(event);
+        return prevKv == null ? size : size + bytesSize(prevKv);
+    }
+
+    private static int bytesSize(byte[] bytes) {
+        return KV_TAG_BYTES + CodedOutputStream.computeUInt32SizeNoTag(bytes.length) + bytes.length;
+    }
+
+    private byte[] prevKv(WatchEvent event) {
+        return includePrevKv ? event.previousKeyValue() : null;
+    }
+
+    private void writeTo(OutputStream out) throws IOException {
+        CodedOutputStream coded = CodedOutputStream.newInstance(out, Math.min(4096, size() + 16));
+        head.writeTo(coded);
+        if (fragment) {
+            coded.writeBool(7, true);
+        }
+        for (WatchEvent event : events) {
+            coded.writeTag(11, 2);
+            coded.writeUInt32NoTag(eventSize(event));
+            if (event.isDelete()) {
+                coded.writeEnum(1, DELETE);
+            }
+            coded.writeByteArray(2, event.keyValue());
+            byte[] prevKv = prevKv(event);
+            if (prevKv != null) {
+                coded.writeByteArray(3, prevKv);
+            }
+        }
+        coded.flush();
+    }
+
+    /** Writes answers; a server has no use for reading them. */
+    static final class Marshaller implements MethodDescriptor.Marshaller<DirectWatchResponse> {
+        @Override
+        public InputStream stream(DirectWatchResponse response) {
+            return new EncodingStream(response);
+        }
+
+        @Override
+        public DirectWatchResponse parse(InputStream stream) {
+            throw new UnsupportedOperationException("a client reads WatchResponse");
+        }
+    }
+
+    /** Copied straight into the frame by servers that know how, read as a stream by others. */
+    private static final class EncodingStream extends InputStream
+            implements Drainable, KnownLength {
+        private final DirectWatchResponse response;
+        private ByteArrayInputStream bytes;
+        private boolean drained;
+
+        EncodingStream(DirectWatchResponse response) {
+            this.response = response;
+        }
+
+        @Override
+        public int drainTo(OutputStream target) throws IOException {
+            if (bytes != null) {
+                return (int) bytes.transferTo(target);
+            }
+            if (drained) {
+                return 0;
+            }
+            drained = true;
+            response.writeTo(target);
+            return response.size();
+        }
+
+        @Override
+        public int available() {
+            if (bytes != null) {
+                return bytes.available();
+            }
+            return drained ? 0 : response.size();
+        }
+
+        @Override
+        public int read() {
+            return bytes().read();
+        }
+
+        @Override
+        public int read(byte[] to, int offset, int length) {
+            return bytes().read(to, offset, length);
+        }
+
+        private ByteArrayInputStream bytes() {
+            if (bytes == null) {
+                var out = new ByteArrayOutputStream(response.size());
+                try {
+                    if (!drained) {
+                        response.writeTo(out);
+                    }
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e); // an array does no I/O
+                }
+                bytes = new ByteArrayInputStream(out.toByteArray());
+            }
+            return bytes;
+        }
+    }
+}

@@ -1,0 +1,308 @@
+package io.quorate.engine.service.v3.watch;
+
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.quorate.api.http.grpc.server.CoalescingTask;
+import io.quorate.api.http.http2.SendBatch;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchCreateRequest.FilterType;
+import io.quorate.api.proto.WatchRequest;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.engine.service.v3.convert.GrpcStatuses;
+import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
+import io.quorate.engine.service.v3.interceptor.AuditContext;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.watch.WatchHub;
+import io.quorate.engine.state.watch.WatchMessage;
+import io.quorate.engine.state.watch.WatchQuery;
+import io.quorate.engine.state.watch.WatchStream;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ScheduledFuture;
+
+/**
+ * One watch call: requests in, the messages of a {@link WatchStream} out.
+ *
+ * <p>gRPC's callbacks handle requests and never wait. All sending is in {@link #send}, which runs
+ * on a thread of its own, one at a time, when there are messages and the client takes them: a slow
+ * client is not sent to, its messages wait in the stream, which bounds them. What was there at once
+ * leaves at once ({@link SendBatch}).
+ *
+ * <p>A client that ends its requests is still told of its watches, as etcd does it; the call ends
+ * when the client cancels it, its connection ends, or the server stops (WA-31).
+ */
+final class WatchCall extends ServerCall.Listener<WatchRequest> {
+    /** Answers that wait, above which no further request is read. */
+    private static final int MAX_BACKLOG = 1000;
+
+    private static final byte[] SMALLEST_KEY = {0};
+
+    private final WatchService service;
+    private final ServerCall<WatchRequest, DirectWatchResponse> call;
+    private final WatchStream stream;
+    private final CoalescingTask sender;
+
+    /** Why the server ends the call; null while it goes on. */
+    private volatile Status closeStatus;
+
+    private volatile boolean readsPaused;
+    private volatile boolean progressDue;
+
+    // Touched by send() only.
+    private boolean headersSent;
+    private boolean ended;
+    private ScheduledFuture<?> progressTimer;
+
+    /** Watches that want progress; true when nothing was sent since the last tick (WA-24). */
+    private final Map<Long, Boolean> idleByWatchId = new HashMap<>();
+
+    WatchCall(
+            WatchService service,
+            WatchHub watches,
+            ServerCall<WatchRequest, DirectWatchResponse> call) {
+        this.service = service;
+        this.call = call;
+        this.sender = new CoalescingTask(service.executor(), this::send);
+        this.stream = watches.streamCount(sender::schedule);
+        call.request(1);
+    }
+
+    @Override
+    public void onMessage(WatchRequest request) {
+        switch (request.getRequestUnionCase()) {
+            case CREATE_REQUEST -> {
+                WatchCreateRequest create = request.getCreateRequest();
+                create(create);
+            }
+            case CANCEL_REQUEST -> stream.cancel(request.getCancelRequest().getWatchId());
+            case PROGRESS_REQUEST -> stream.requestProgress();
+            case REQUESTUNION_NOT_SET -> {
+                // As etcd: a request of a kind that this release does not know is passed over.
+            }
+        }
+        if (stream.backlog() < MAX_BACKLOG) {
+            call.request(1);
+        } else {
+            readsPaused = true;
+            sender.schedule();
+        }
+    }
+
+    /**
+     * Begins a watch. A caller that may not read the range is told so in the stream, which goes on
+     * (WA-29, WA-30).
+     */
+    private void create(WatchCreateRequest request) {
+        WatchQuery query = query(request);
+        // With such a revision it is refused for every caller.
+        if (query.startRevision() >= 0) {
+            try {
+                byte[] key = query.key().length == 0 ? SMALLEST_KEY : query.key();
+                service.authenticator
+                        .auth()
+                        .requireRead(service.authenticator.current(), key, query.rangeEnd());
+            } catch (RuntimeException rejection) {
+                Status status = GrpcStatuses.status(rejection);
+                AuditContext.recordStreamRequest(request, status);
+                stream.reject(cancelReason(status));
+                return;
+            }
+        }
+        AuditContext.recordStreamRequest(request, Status.OK);
+        stream.create(request.getWatchId(), query);
+    }
+
+    /** As Go writes a status; clients look for the text. */
+    private static String cancelReason(Status status) {
+        return switch (status.getCode()) {
+            case UNAUTHENTICATED ->
+                    "rpc error: code = Unauthenticated desc = " + status.getDescription();
+            case INVALID_ARGUMENT ->
+                    "rpc error: code = InvalidArgument desc = " + status.getDescription();
+            default ->
+                    "rpc error: code = PermissionDenied desc = "
+                            + EtcdError.PERMISSION_DENIED.message();
+        };
+    }
+
+    private static WatchQuery query(WatchCreateRequest request) {
+        List<FilterType> filters = request.getFiltersList();
+        return new WatchQuery(
+                ZeroCopyBytes.of(request.getKey()),
+                ZeroCopyBytes.of(request.getRangeEnd()),
+                request.getStartRevision(),
+                filters.contains(FilterType.NOPUT),
+                filters.contains(FilterType.NODELETE),
+                request.getPrevKv(),
+                request.getProgressNotify(),
+                request.getFragment());
+    }
+
+    @Override
+    public void onReady() {
+        sender.schedule();
+    }
+
+    /** The client is gone, or does not want to hear more. */
+    @Override
+    public void onCancel() {
+        requestClose(GrpcStatuses.status(EtcdError.WATCH_CANCELED));
+    }
+
+    /** The call has ended, by {@link #finish} or, for the want of a leader, by others (GS-09). */
+    @Override
+    public void onComplete() {
+        requestClose(GrpcStatuses.status(EtcdError.WATCH_CANCELED));
+    }
+
+    /** Ends the call, whatever waits; any thread. The first reason counts. */
+    private void requestClose(Status reason) {
+        if (closeStatus == null) {
+            closeStatus = reason;
+        }
+        sender.schedule();
+    }
+
+    private void send() {
+        if (ended) {
+            return;
+        }
+        SendBatch.run(this::sendPending);
+        if (closeStatus != null) {
+            finish();
+        } else if (readsPaused && stream.backlog() < MAX_BACKLOG) {
+            readsPaused = false;
+            call.request(1);
+        }
+    }
+
+    private void sendPending() {
+        try {
+            if (progressDue && call.isReady()) {
+                progressDue = false;
+                requestProgress();
+            }
+            while (closeStatus == null && call.isReady()) {
+                WatchMessage message = stream.next();
+                if (message == null) {
+                    return;
+                }
+                send(message);
+            }
+        } catch (RuntimeException failure) {
+            requestClose(GrpcStatuses.status(failure));
+        }
+    }
+
+    private void finish() {
+        ended = true;
+        stream.close();
+        if (progressTimer != null) {
+            progressTimer.cancel(false);
+        }
+        // Of a call that the client has ended this is only counted.
+        call.close(closeStatus, new Metadata());
+    }
+
+    private void send(WatchMessage message) {
+        long start = System.nanoTime();
+        switch (message) {
+            case WatchMessage.Created created -> {
+                if (created.query().progressNotify()) {
+                    startProgressTimer();
+                    idleByWatchId.put(created.watchId(), true);
+                }
+                sendControl(
+                        created.revision(),
+                        WatchResponse.newBuilder().setWatchId(created.watchId()).setCreated(true),
+                        start);
+            }
+            case WatchMessage.Rejected(var revision, var reason) ->
+                    sendControl(
+                            revision,
+                            WatchResponse.newBuilder()
+                                    .setWatchId(WatchStream.ALL)
+                                    .setCreated(true)
+                                    .setCanceled(true)
+                                    .setCancelReason(reason),
+                            start);
+            case WatchMessage.Canceled(var id, var revision) -> {
+                idleByWatchId.remove(id);
+                sendControl(
+                        revision,
+                        WatchResponse.newBuilder().setWatchId(id).setCanceled(true),
+                        start);
+            }
+            case WatchMessage.Compacted(var id, var compactRevision) -> {
+                idleByWatchId.remove(id);
+                // The header tells no revision (WA-10).
+                sendControl(
+                        0,
+                        WatchResponse.newBuilder()
+                                .setWatchId(id)
+                                .setCanceled(true)
+                                .setCompactRevision(compactRevision),
+                        start);
+            }
+            case WatchMessage.Progress(var id, var revision) ->
+                    sendControl(revision, WatchResponse.newBuilder().setWatchId(id), start);
+            case WatchMessage.Events events -> sendEvents(events, start);
+            case WatchMessage.Closed closed -> requestClose(GrpcStatuses.status(EtcdError.STOPPED));
+        }
+    }
+
+    private void sendControl(long revision, WatchResponse.Builder fields, long start) {
+        sendResponse(DirectWatchResponse.of(service.responses.header(revision), fields));
+        service.sendMetrics.control.observeNanos(System.nanoTime() - start);
+    }
+
+    private void sendEvents(WatchMessage.Events message, long start) {
+        WatchResponse head =
+                WatchResponse.newBuilder()
+                        .setHeader(service.responses.header(message.revision()))
+                        .setWatchId(message.watchId())
+                        .build();
+        var response = new DirectWatchResponse(head, false, message.events(), message.prevKv());
+        if (message.query().fragment()) {
+            response.fragments(service.fragmentBytes).forEach(this::sendResponse);
+        } else {
+            sendResponse(response);
+        }
+        idleByWatchId.computeIfPresent(message.watchId(), (id, wasIdle) -> false);
+        long nanos = System.nanoTime() - start;
+        service.sendMetrics.events.observeNanos(nanos);
+        service.sendMetrics.perEvent.observeNanos(nanos / message.events().size());
+    }
+
+    private void sendResponse(DirectWatchResponse response) {
+        if (!headersSent) {
+            headersSent = true;
+            call.sendHeaders(new Metadata());
+        }
+        call.sendMessage(response);
+    }
+
+    private void startProgressTimer() {
+        if (progressTimer == null) {
+            progressTimer =
+                    service.scheduleProgress(() -> {
+                        progressDue = true;
+                        sender.schedule();
+                    });
+        }
+    }
+
+    private void requestProgress() {
+        long start = System.nanoTime();
+        for (Map.Entry<Long, Boolean> watch : idleByWatchId.entrySet()) {
+            if (watch.getValue()) {
+                stream.requestProgress(watch.getKey());
+            }
+            watch.setValue(true);
+        }
+        service.sendMetrics.progress.observeNanos(System.nanoTime() - start);
+    }
+}

@@ -1,0 +1,285 @@
+package io.quorate.engine.service.v3;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.Message;
+
+import io.grpc.Attributes;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
+import io.quorate.api.gateway.GrpcGateway;
+import io.quorate.api.http.HeaderFields;
+import io.quorate.api.http.HttpRequest;
+import io.quorate.api.http.HttpRequestListener;
+import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.ResponseHead;
+import io.quorate.api.json.GatewayJson;
+import io.quorate.api.json.JsonException;
+import io.quorate.api.json.JsonValueScanner;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.ClusterGrpc;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.WatchGrpc;
+import io.quorate.api.proto.election.ElectionGrpc;
+import io.quorate.api.proto.lock.LockGrpc;
+import io.quorate.engine.auth.Passwords;
+import io.quorate.engine.service.v3.service.ServiceSettings;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** A call is open by JSON when it is open by gRPC, and closed with the same words. */
+@Timeout(120)
+final class GatewayAuthorizationTest {
+    private static final Pattern ERROR =
+            Pattern.compile("\"code\":(\\d+),\"message\":\"([^\"]*)\"");
+    private static final Pattern CANCELED = Pattern.compile("\"cancel_reason\":\"([^\"]*)\"");
+
+    /**
+     * Where an empty request would be refused before anybody asks whose it is, or never answered.
+     */
+    private static final Map<String, String> REQUESTS =
+            Map.ofEntries(
+                    Map.entry("/v3/kv/range", "{\"key\":\"YQ==\"}"),
+                    Map.entry("/v3/kv/put", "{\"key\":\"Yg==\"}"),
+                    Map.entry("/v3/kv/deleterange", "{\"key\":\"Yg==\"}"),
+                    Map.entry(
+                            "/v3/kv/txn", "{\"success\":[{\"request_range\":{\"key\":\"Yg==\"}}]}"),
+                    Map.entry("/v3/watch", "{\"create_request\":{\"key\":\"Yg==\"}}"),
+                    Map.entry("/v3/lease/grant", "{\"TTL\":60}"),
+                    Map.entry("/v3/lease/keepalive", "{\"ID\":1}"),
+                    Map.entry("/v3/cluster/member/add", "{\"peerURLs\":[\"http://127.0.0.1:1\"]}"),
+                    Map.entry(
+                            "/v3/cluster/member/update",
+                            "{\"ID\":1,\"peerURLs\":[\"http://127.0.0.1:1\"]}"),
+                    Map.entry("/v3/auth/user/get", "{\"name\":\"root\"}"),
+                    Map.entry("/v3/auth/authenticate", "{\"name\":\"u\",\"password\":\"wrong\"}"),
+                    Map.entry("/v3/election/observe", "{\"name\":\"bg==\"}"),
+                    Map.entry("/v3/election/proclaim", "{\"leader\":{\"key\":\"Yg==\"}}"),
+                    Map.entry("/v3/election/resign", "{\"leader\":{\"key\":\"Yg==\"}}"),
+                    Map.entry("/v3/lock/unlock", "{\"key\":\"Yg==\"}"));
+
+    private static final List<ServiceDescriptor> SERVICES =
+            List.of(
+                    KVGrpc.getServiceDescriptor(),
+                    WatchGrpc.getServiceDescriptor(),
+                    LeaseGrpc.getServiceDescriptor(),
+                    ClusterGrpc.getServiceDescriptor(),
+                    MaintenanceGrpc.getServiceDescriptor(),
+                    AuthGrpc.getServiceDescriptor(),
+                    LockGrpc.getServiceDescriptor(),
+                    ElectionGrpc.getServiceDescriptor());
+
+    private final TestServer server =
+            new TestServer(
+                    new ServiceSettings(
+                            ServiceSettings.DEFAULT_MAX_REQUEST_BYTES,
+                            ServiceSettings.DEFAULT_MAX_TXN_OPS,
+                            ServiceSettings.DEFAULT_QUOTA_BYTES,
+                            ServiceSettings.DEFAULT_SLOW_REQUEST_THRESHOLD,
+                            Duration.ofMinutes(10),
+                            false,
+                            Passwords.MIN_COST));
+    private final GrpcGateway gateway =
+            new GrpcGateway(
+                    server.services, ServiceSettings.DEFAULT_MAX_REQUEST_BYTES, request -> false);
+
+    @AfterEach
+    void stop() {
+        server.close();
+        assertFalse(server.failure.isDone(), "the member failed");
+    }
+
+    /** The user "u" may read and write "a". */
+    private void enableAuth() throws Exception {
+        for (String call :
+                List.of(
+                        "user/add {\"name\":\"root\",\"password\":\"r\"}",
+                        "user/grant {\"user\":\"root\",\"role\":\"root\"}",
+                        "user/add {\"name\":\"u\",\"password\":\"p\"}",
+                        "role/add {\"name\":\"r\"}",
+                        "role/grant"
+                                + " {\"name\":\"r\",\"perm\":{\"permType\":\"READWRITE\",\"key\":\"YQ==\"}}",
+                        "user/grant {\"user\":\"u\",\"role\":\"r\"}",
+                        "enable {}")) {
+            int space = call.indexOf(' ');
+            String path = "/v3/auth/" + call.substring(0, space);
+            assertEquals("0 ", callGateway(path, call.substring(space + 1), ""), call);
+        }
+    }
+
+    @Test
+    @Tag("GW-11")
+    @Tag("SE-92")
+    @Tag("SE-93")
+    void gatewayAndGrpcEnforceTheSamePermissions() throws Exception {
+        enableAuth();
+        Map<String, MethodDescriptor<?, ?>> methods = new HashMap<>();
+        for (ServiceDescriptor service : SERVICES) {
+            for (MethodDescriptor<?, ?> method : service.getMethods()) {
+                methods.put(method.getFullMethodName(), method);
+            }
+        }
+        String token = login();
+        Map<String, String> grpcOutcomes = new TreeMap<>();
+        Map<String, String> gatewayOutcomes = new TreeMap<>();
+        for (Map.Entry<String, String> path : GrpcGateway.paths().entrySet()) {
+            String request = REQUESTS.getOrDefault(path.getKey(), "{}");
+            for (String caller : List.of("", "nonsense.1", token)) {
+                String row = path.getKey() + (caller.equals(token) ? " u" : " " + caller);
+                grpcOutcomes.put(row, callGrpc(methods.get(path.getValue()), request, caller));
+                gatewayOutcomes.put(row, callGateway(path.getKey(), request, caller));
+            }
+        }
+        assertEquals(
+                String.join("\n", lines(grpcOutcomes)), String.join("\n", lines(gatewayOutcomes)));
+        // The table says something: most calls are closed to most callers.
+        long allowed =
+                gatewayOutcomes.values().stream().filter(outcome -> outcome.equals("0 ")).count();
+        assertTrue(
+                allowed < gatewayOutcomes.size() / 4,
+                allowed + " of " + gatewayOutcomes.size() + " are open");
+    }
+
+    private static List<String> lines(Map<String, String> table) {
+        return table.entrySet().stream().map(row -> row.getKey() + ": " + row.getValue()).toList();
+    }
+
+    private String login() throws Exception {
+        String response =
+                firstChunk("/v3/auth/authenticate", "{\"name\":\"u\",\"password\":\"p\"}", "");
+        Matcher token = Pattern.compile("\"token\":\"([^\"]+)\"").matcher(response);
+        assertTrue(token.find(), response);
+        return token.group(1);
+    }
+
+    /** Code and text of what a call is answered with; a watch is refused within its answer. */
+    private String callGateway(String path, String request, String token) throws Exception {
+        String response = firstChunk(path, request, token);
+        Matcher rejection = ERROR.matcher(response);
+        if (rejection.find()) return rejection.group(1) + " " + rejection.group(2);
+        Matcher canceled = CANCELED.matcher(response);
+        return "0 " + (canceled.find() ? canceled.group(1) : "");
+    }
+
+    private String firstChunk(String path, String body, String token) throws Exception {
+        List<String> headers = token.isEmpty() ? List.of() : List.of("authorization", token);
+        FirstChunkReply response = new FirstChunkReply();
+        HttpRequest request = new HttpRequest("POST", path, headers, Attributes.EMPTY);
+        HttpRequestListener call = gateway.open(request, response);
+        byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
+        call.onBody(bytes, 0, bytes.length);
+        call.onRequestEnd();
+        try {
+            return response.text.get(30, TimeUnit.SECONDS);
+        } finally {
+            call.onCancel();
+        }
+    }
+
+    /** A client that wants to know how its answer begins. */
+    private static final class FirstChunkReply implements HttpResponseWriter {
+        final CompletableFuture<String> text = new CompletableFuture<>();
+
+        @Override
+        public void addHeaders(HeaderFields headers) {}
+
+        @Override
+        public void send(ResponseHead head, byte[] body) {
+            write(body);
+        }
+
+        @Override
+        public void begin(ResponseHead head) {}
+
+        @Override
+        public void write(byte[] bytes) {
+            text.complete(new String(bytes, StandardCharsets.UTF_8));
+        }
+
+        @Override
+        public void end() {
+            text.complete("");
+        }
+
+        @Override
+        public boolean isReady() {
+            return true;
+        }
+    }
+
+    private <Q, A> String callGrpc(MethodDescriptor<Q, A> method, String json, String token)
+            throws Exception {
+        byte[] text = json.getBytes(StandardCharsets.UTF_8);
+        JsonValueScanner values = new JsonValueScanner(text, text.length);
+        values.next();
+        Q request = method.parseRequest(new ByteArrayInputStream(toProtobuf(method, values)));
+        Metadata metadata = new Metadata();
+        if (!token.isEmpty()) {
+            metadata.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
+        }
+        ClientCall<Q, A> call = server.channel.newCall(method, CallOptions.DEFAULT);
+        CompletableFuture<String> outcome = new CompletableFuture<>();
+        call.start(new FirstOutcome<>(outcome), metadata);
+        call.sendMessage(request);
+        call.halfClose();
+        call.request(2);
+        try {
+            return outcome.get(30, TimeUnit.SECONDS);
+        } finally {
+            call.cancel("enough", null);
+        }
+    }
+
+    private static byte[] toProtobuf(MethodDescriptor<?, ?> method, JsonValueScanner values)
+            throws JsonException {
+        var marshaller = (PrototypeMarshaller<?>) method.getRequestMarshaller();
+        Message type = (Message) marshaller.getMessagePrototype();
+        return GatewayJson.of(type.getDescriptorForType()).parse(values);
+    }
+
+    private static final class FirstOutcome<A> extends ClientCall.Listener<A> {
+        private static final Pattern REASON = Pattern.compile("cancel_reason: \"([^\"]*)\"");
+
+        private final CompletableFuture<String> outcome;
+
+        FirstOutcome(CompletableFuture<String> outcome) {
+            this.outcome = outcome;
+        }
+
+        @Override
+        public void onMessage(A message) {
+            Matcher reason = REASON.matcher(message.toString());
+            outcome.complete("0 " + (reason.find() ? reason.group(1) : ""));
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            String text = status.getDescription() == null ? "" : status.getDescription();
+            outcome.complete(status.getCode().value() + " " + text);
+        }
+    }
+}

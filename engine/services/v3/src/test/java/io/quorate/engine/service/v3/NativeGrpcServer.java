@@ -1,0 +1,47 @@
+package io.quorate.engine.service.v3;
+
+import io.grpc.ServerServiceDefinition;
+import io.helidon.webserver.http.HttpRouting;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.api.http.grpc.server.TrafficListener;
+import io.quorate.api.http.server.HttpListener;
+import io.quorate.api.http.server.http2.GrpcEndpoint;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** Services on a free loopback port as a member serves them. */
+public final class NativeGrpcServer implements AutoCloseable {
+    private final AtomicReference<GrpcEndpoint> mount = new AtomicReference<>();
+    private final HttpListener listener;
+
+    public NativeGrpcServer(List<ServerServiceDefinition> services) {
+        listener =
+                HttpListener.start(
+                        MemberUrl.parse("http://127.0.0.1:0"),
+                        HttpRouting.builder(),
+                        Optional.empty(),
+                        false,
+                        config ->
+                                mount.set(
+                                        GrpcEndpoint.install(
+                                                config,
+                                                services,
+                                                GrpcServerSettings.DEFAULTS,
+                                                TrafficListener.NONE)));
+    }
+
+    public int port() {
+        return listener.boundUrl().port();
+    }
+
+    @Override
+    public void close() {
+        mount.get().stop(Duration.ZERO);
+        listener.close();
+        mount.get().close();
+    }
+}

@@ -1,0 +1,113 @@
+package io.quorate.engine.service.v3;
+
+import io.grpc.ManagedChannel;
+import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.proto.ClusterGrpc;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.health.HealthGrpc;
+import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.fixtures.InMemoryStorageEnv;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.engine.service.v3.service.ServiceSettings;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+
+/** A running member in memory whose services are hosted by grpc-java, and a client of it. */
+public final class TestServer implements AutoCloseable {
+    static final String CLIENT_URL = "http://127.0.0.1:2379";
+    static final String PEER_URL = "http://127.0.0.1:2380";
+    private static final int MAX_MESSAGE_BYTES = 64 << 20;
+
+    public final MetricRegistry metrics = new MetricRegistry();
+    public final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    public final Node node;
+    public final List<ServerServiceDefinition> services;
+    public final ManagedChannel channel;
+    public final KVGrpc.KVBlockingStub kv;
+    public final MaintenanceGrpc.MaintenanceBlockingStub maintenance;
+    public final ClusterGrpc.ClusterBlockingStub cluster;
+    final HealthGrpc.HealthBlockingStub health;
+
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+    private final Server server;
+
+    public TestServer(ServiceSettings settings) {
+        this(settings, RequestPolicies.NONE);
+    }
+
+    public TestServer(ServiceSettings settings, RequestPolicies policies) {
+        MemoryStorageProvider memory = new MemoryStorageProvider();
+        node =
+                Node.start(
+                        NodeConfig.single(
+                                "default", List.of(CLIENT_URL), List.of(PEER_URL), "etcd-cluster"),
+                        memory.openLog(new InMemoryStorageEnv()),
+                        memory.openState(new InMemoryStorageEnv()),
+                        metrics,
+                        failure::complete);
+        node.ready().orTimeout(60, TimeUnit.SECONDS).join();
+        services = V3Services.create(node, settings, policies, metrics);
+        server = host(services, executor);
+        channel = client(server.getPort());
+        kv = KVGrpc.newBlockingStub(channel);
+        maintenance = MaintenanceGrpc.newBlockingStub(channel);
+        cluster = ClusterGrpc.newBlockingStub(channel);
+        health = HealthGrpc.newBlockingStub(channel);
+    }
+
+    public static Server host(List<ServerServiceDefinition> services, ExecutorService executor) {
+        try {
+            return NettyServerBuilder.forAddress(
+                            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+                    .executor(executor)
+                    .maxInboundMessageSize(MAX_MESSAGE_BYTES)
+                    .addServices(services)
+                    .build()
+                    .start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    public static ManagedChannel client(int port) {
+        return NettyChannelBuilder.forAddress(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
+                .usePlaintext()
+                .maxInboundMessageSize(MAX_MESSAGE_BYTES)
+                .build();
+    }
+
+    /** The /metrics page. */
+    public String metricsText() {
+        StringBuilder text = new StringBuilder();
+        try {
+            metrics.writeText(text);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return text.toString();
+    }
+
+    @Override
+    public void close() {
+        channel.shutdownNow();
+        server.shutdownNow();
+        node.close();
+        executor.close();
+    }
+}

@@ -1,0 +1,175 @@
+package io.quorate.engine.service.v3;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.quorate.api.proto.WatchCancelRequest;
+import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.api.proto.WatchGrpc;
+import io.quorate.api.proto.WatchProgressRequest;
+import io.quorate.api.proto.WatchRequest;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.api.proto.mvcc.Event;
+
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/** One watch call of a client that takes as many messages as it is told to. */
+public final class WatchClient implements AutoCloseable {
+    private static final long TIMEOUT_SECONDS = 30;
+
+    public final CompletableFuture<Status> ended = new CompletableFuture<>();
+    private final BlockingQueue<WatchResponse> received = new LinkedBlockingQueue<>();
+    private final ClientCall<WatchRequest, WatchResponse> call;
+
+    /** Takes all that comes. */
+    public WatchClient(ManagedChannel channel) {
+        this(channel, new Metadata(), Integer.MAX_VALUE);
+    }
+
+    /**
+     * @param messages how many to take until {@link #request(int)}
+     */
+    public WatchClient(ManagedChannel channel, Metadata metadata, int messages) {
+        call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        call.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onMessage(WatchResponse message) {
+                        received.add(message);
+                    }
+
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        ended.complete(status);
+                    }
+                },
+                metadata);
+        if (messages > 0) {
+            call.request(messages);
+        }
+    }
+
+    public void request(int messages) {
+        call.request(messages);
+    }
+
+    public void create(WatchCreateRequest.Builder request) {
+        call.sendMessage(WatchRequest.newBuilder().setCreateRequest(request).build());
+    }
+
+    public void create(String key) {
+        create(key(key));
+    }
+
+    public static WatchCreateRequest.Builder key(String key) {
+        return WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
+    }
+
+    public static WatchCreateRequest.Builder range(String key, String awaitStatus) {
+        return key(key).setRangeEnd(ByteString.copyFromUtf8(awaitStatus));
+    }
+
+    public void cancel(long id) {
+        call.sendMessage(
+                WatchRequest.newBuilder()
+                        .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
+                        .build());
+    }
+
+    public void requestProgress() {
+        call.sendMessage(
+                WatchRequest.newBuilder()
+                        .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+                        .build());
+    }
+
+    public void send(WatchRequest request) {
+        call.sendMessage(request);
+    }
+
+    public void halfClose() {
+        call.halfClose();
+    }
+
+    public WatchResponse next() {
+        try {
+            WatchResponse message = received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            assertNotNull(message, () -> "no message; the call: " + ended.getNow(null));
+            return message;
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** The next message, such as {@code 0 created @1}. */
+    public String read() {
+        return format(next());
+    }
+
+    public void expect(String... expected) {
+        for (String message : expected) {
+            assertEquals(message, read());
+        }
+    }
+
+    public Status awaitStatus() {
+        return ended.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+    }
+
+    static String format(WatchResponse message) {
+        StringBuilder text = new StringBuilder().append(message.getWatchId());
+        if (message.getCreated()) {
+            text.append(" created");
+        }
+        if (message.getCanceled()) {
+            text.append(" canceled");
+        }
+        if (message.getCompactRevision() != 0) {
+            text.append(" compacted ").append(message.getCompactRevision());
+        }
+        text.append(" @").append(message.getHeader().getRevision());
+        if (message.getFragment()) {
+            text.append(" more");
+        }
+        if (!message.getCancelReason().isEmpty()) {
+            text.append(": ").append(message.getCancelReason());
+        }
+        if (message.getEventsCount() > 0) {
+            text.append(
+                    message.getEventsList().stream()
+                            .map(WatchClient::format)
+                            .collect(Collectors.joining(", ", ": ", "")));
+        }
+        return text.toString();
+    }
+
+    private static String format(Event event) {
+        String change =
+                event.getType()
+                        + " "
+                        + event.getKv().getKey().toStringUtf8()
+                        + "="
+                        + event.getKv().getValue().toStringUtf8()
+                        + " "
+                        + event.getKv().getModRevision();
+        return event.hasPrevKv()
+                ? change + " was " + event.getPrevKv().getValue().toStringUtf8()
+                : change;
+    }
+
+    @Override
+    public void close() {
+        call.cancel("the test ends", null);
+    }
+}

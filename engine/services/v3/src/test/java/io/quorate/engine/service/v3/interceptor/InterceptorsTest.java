@@ -1,0 +1,336 @@
+package io.quorate.engine.service.v3.interceptor;
+
+import static io.quorate.engine.service.v3.TestRequests.assertRejected;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.InternalMetadata;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.stub.MetadataUtils;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.proto.health.HealthCheckRequest;
+import io.quorate.api.proto.health.HealthCheckResponse;
+import io.quorate.api.proto.health.HealthGrpc;
+import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.service.HealthService;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.ResourceBundle;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** What every call goes through, around the smallest service there is. */
+class InterceptorsTest {
+    private static final HealthCheckRequest CHECK_REQUEST = HealthCheckRequest.getDefaultInstance();
+
+    private final MetricRegistry metrics = new MetricRegistry();
+    private final AtomicBoolean capable = new AtomicBoolean(true);
+    private final AtomicBoolean leader = new AtomicBoolean(true);
+    private final AtomicLong nanos = new AtomicLong();
+    private final CapturingLogger log = new CapturingLogger();
+    private final ServerServiceDefinition service = new HealthService().bindService();
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+
+    private Server server;
+    private ManagedChannel channel;
+
+    @AfterEach
+    void stop() {
+        if (server != null) {
+            channel.shutdownNow();
+            server.shutdownNow();
+        }
+        executor.close();
+    }
+
+    @Test
+    @Tag("GS-14")
+    @Tag("ER-47")
+    void callsAreRejectedUntilClusterVersionIsKnown() {
+        HealthGrpc.HealthBlockingStub client = clientWith(admission());
+        capable.set(false);
+        assertRejected(
+                Status.Code.FAILED_PRECONDITION,
+                "etcdserver: not capable",
+                () -> client.check(CHECK_REQUEST));
+        capable.set(true);
+        client.check(CHECK_REQUEST);
+    }
+
+    @Test
+    @Tag("GS-09")
+    @Tag("ER-44")
+    void requireLeaderHeaderFailsWithoutLeader() {
+        HealthGrpc.HealthBlockingStub client = clientWith(admission());
+        leader.set(false);
+        client.check(CHECK_REQUEST);
+        withHeader(client, "hasleader", "false").check(CHECK_REQUEST);
+        assertRejected(
+                Status.Code.UNAVAILABLE,
+                "etcdserver: no leader",
+                () -> withHeader(client, "hasleader", "true").check(CHECK_REQUEST));
+        assertRejected(
+                Status.Code.UNAVAILABLE,
+                "etcdserver: no leader",
+                () -> withHeader(client, "hasleader", "true").watch(CHECK_REQUEST).next());
+        leader.set(true);
+        withHeader(client, "hasleader", "true").check(CHECK_REQUEST);
+    }
+
+    @Test
+    @Tag("GS-11")
+    @Tag("ME-11")
+    void requestsAreCountedByClientApiVersion() throws IOException {
+        HealthGrpc.HealthBlockingStub client = clientWith(admission());
+        client.check(CHECK_REQUEST);
+        withHeader(client, "client-api-version", "3.7.1").check(CHECK_REQUEST);
+        withHeader(client, "client-api-version", "3.7.1").watch(CHECK_REQUEST).next();
+        assertMetric(requests("unknown", "unary", 1));
+        assertMetric(requests("3.7.1", "unary", 1));
+        assertMetric(requests("3.7.1", "stream", 1));
+    }
+
+    @Test
+    @Tag("GS-11")
+    void clientVersionLabelsAreBounded() throws IOException {
+        HealthGrpc.HealthBlockingStub client = clientWith(admission());
+        for (int i = 0; i < 150; i++) {
+            withHeader(client, "client-api-version", "made-up-" + i).check(CHECK_REQUEST);
+        }
+        assertMetric(requests("made-up-99", "unary", 1));
+        assertFalse(metricsText().contains("made-up-100"), metricsText());
+        assertMetric(requests("unknown", "unary", 50));
+    }
+
+    /** Without a network: grpc-java's client does not send what is not ASCII; others do. */
+    @Test
+    @Tag("GS-11")
+    @Tag("GS-12")
+    @Tag("ER-07")
+    void clientVersionMustBeValidUtf8() {
+        byte[] invalidUtf8 = {(byte) 0xc3, '('};
+        assertEquals("etcdserver: invalid client api version", admissionResult(invalidUtf8));
+        assertEquals("served", admissionResult("é".getBytes(StandardCharsets.UTF_8)));
+        leader.set(false);
+        assertEquals("etcdserver: invalid client api version", admissionResult(invalidUtf8));
+        assertEquals("etcdserver: no leader", admissionResult(new byte[] {'3'}));
+        capable.set(false);
+        assertEquals("etcdserver: not capable", admissionResult(invalidUtf8));
+    }
+
+    private String admissionResult(byte[] version) {
+        Metadata metadata = new Metadata();
+        metadata.put(InternalMetadata.keyOf("client-api-version", new RawMarshaller()), version);
+        metadata.put(
+                InternalMetadata.keyOf("hasleader", new RawMarshaller()),
+                new byte[] {'t', 'r', 'u', 'e'});
+        RecordingCall call = new RecordingCall();
+        admission()
+                .interceptCall(
+                        call,
+                        metadata,
+                        (c, m) -> {
+                            call.status = Status.OK.withDescription("served");
+                            return new ServerCall.Listener<>() {};
+                        });
+        return call.status.getDescription();
+    }
+
+    private static String requests(String version, String type, int count) {
+        return "etcd_server_client_requests_total{client_api_version=\"%s\",type=\"%s\"} %d\n"
+                .formatted(version, type, count);
+    }
+
+    @Test
+    @Tag("ME-38")
+    @Tag("ME-43")
+    void extensiveMetricsRecordLatency() throws IOException {
+        nanos.set(0);
+        HealthGrpc.HealthBlockingStub client =
+                clientWith(
+                        new ClockAdvancingInterceptor(Duration.ofMillis(30)),
+                        new MetricsInterceptor(List.of(service), true, metrics, nanos::get));
+        client.check(CHECK_REQUEST);
+        String labels =
+                "grpc_method=\"Check\",grpc_service=\"grpc.health.v1.Health\",grpc_type=\"unary\"";
+        assertMetric("grpc_server_handling_seconds_bucket{" + labels + ",le=\"0.025\"} 0\n");
+        assertMetric("grpc_server_handling_seconds_bucket{" + labels + ",le=\"0.05\"} 1\n");
+        assertMetric("grpc_server_handling_seconds_count{" + labels + "} 1\n");
+    }
+
+    @Test
+    @Tag("GS-17")
+    void slowCallIsLoggedWithoutPayload() throws InterruptedException {
+        HealthGrpc.HealthBlockingStub client =
+                clientWith(
+                        new ClockAdvancingInterceptor(Duration.ofMillis(301)),
+                        new SlowRequestInterceptor(Duration.ofMillis(300), nanos::get, log));
+        HealthCheckRequest request = HealthCheckRequest.newBuilder().setService("secret").build();
+        assertRejected(Status.Code.NOT_FOUND, "unknown service", () -> client.check(request));
+
+        Map<?, ?> fields = log.lines.poll(30, TimeUnit.SECONDS);
+        assertEquals("/grpc.health.v1.Health/Check", fields.get("response type"));
+        assertEquals("301ms", fields.get("time spent"));
+        assertEquals(request.getSerializedSize(), fields.get("request size"));
+        assertEquals(0, fields.get("response size"));
+        assertTrue(fields.get("remote").toString().contains("127.0.0.1"), fields.toString());
+        assertFalse(fields.toString().contains("secret"), fields.toString());
+    }
+
+    @Test
+    @Tag("GS-17")
+    void callWithinThresholdIsNotLogged() {
+        HealthGrpc.HealthBlockingStub client =
+                clientWith(
+                        new ClockAdvancingInterceptor(Duration.ofMillis(300)),
+                        new SlowRequestInterceptor(Duration.ofMillis(300), nanos::get, log));
+        client.check(CHECK_REQUEST);
+        assertTrue(log.lines.isEmpty());
+    }
+
+    private AdmissionInterceptor admission() {
+        return new AdmissionInterceptor(capable::get, leader::get, metrics);
+    }
+
+    /** The last interceptor is the outermost. */
+    private HealthGrpc.HealthBlockingStub clientWith(ServerInterceptor... chain) {
+        server =
+                TestServer.host(
+                        List.of(ServerInterceptors.intercept(service, List.of(chain))), executor);
+        channel = TestServer.client(server.getPort());
+        return HealthGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
+    }
+
+    private static HealthGrpc.HealthBlockingStub withHeader(
+            HealthGrpc.HealthBlockingStub client, String name, String value) {
+        return withHeader(client, name, value.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    private static HealthGrpc.HealthBlockingStub withHeader(
+            HealthGrpc.HealthBlockingStub client, String name, byte[] value) {
+        Metadata metadata = new Metadata();
+        metadata.put(InternalMetadata.keyOf(name, new RawMarshaller()), value);
+        return client.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(metadata));
+    }
+
+    private void assertMetric(String sample) throws IOException {
+        String text = metricsText();
+        assertTrue(text.contains(sample), () -> sample + " is not in\n" + text);
+    }
+
+    private String metricsText() throws IOException {
+        StringBuilder text = new StringBuilder();
+        metrics.writeText(text);
+        return text.toString();
+    }
+
+    /** Lets time pass while a call is served. */
+    private final class ClockAdvancingInterceptor implements ServerInterceptor {
+        private final Duration time;
+
+        ClockAdvancingInterceptor(Duration time) {
+            this.time = time;
+        }
+
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            nanos.addAndGet(time.toNanos());
+            return next.startCall(call, headers);
+        }
+    }
+
+    /** Metadata as its bytes, as a client in another language may send them. */
+    private static final class RawMarshaller
+            implements InternalMetadata.TrustedAsciiMarshaller<byte[]> {
+        @Override
+        public byte[] toAsciiString(byte[] value) {
+            return value;
+        }
+
+        @Override
+        public byte[] parseAsciiString(byte[] serialized) {
+            return serialized;
+        }
+    }
+
+    /** A call that remembers how it was ended. */
+    private static final class RecordingCall
+            extends ServerCall<HealthCheckRequest, HealthCheckResponse> {
+        private Status status;
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            this.status = status;
+        }
+
+        @Override
+        public MethodDescriptor<HealthCheckRequest, HealthCheckResponse> getMethodDescriptor() {
+            return HealthGrpc.getCheckMethod();
+        }
+
+        @Override
+        public void request(int messages) {}
+
+        @Override
+        public void sendHeaders(Metadata headers) {}
+
+        @Override
+        public void sendMessage(HealthCheckResponse message) {}
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+    }
+
+    /** Keeps the fields of what is logged. */
+    private static final class CapturingLogger implements System.Logger {
+        final BlockingQueue<Map<?, ?>> lines = new LinkedBlockingQueue<>();
+
+        @Override
+        public String getName() {
+            return "test";
+        }
+
+        @Override
+        public boolean isLoggable(Level level) {
+            return true;
+        }
+
+        @Override
+        public void log(Level level, ResourceBundle bundle, String text, Throwable thrown) {
+            throw new AssertionError(text, thrown);
+        }
+
+        @Override
+        public void log(Level level, ResourceBundle bundle, String format, Object... fields) {
+            assertEquals(Level.WARNING, level);
+            lines.add((Map<?, ?>) fields[0]);
+        }
+    }
+}

@@ -1,0 +1,158 @@
+package io.quorate.engine.service.v3.service;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.quorate.api.proto.LeaseKeepAliveRequest;
+import io.quorate.api.proto.LeaseKeepAliveResponse;
+import io.quorate.engine.state.model.EtcdError;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Ordering, concurrency and backpressure of a keep-alive stream, with renewals held by the test.
+ */
+@Timeout(60)
+class KeepAliveStreamTest {
+    private static final long FORBIDDEN = -1;
+
+    private final Call call = new Call();
+    private final List<CompletableFuture<LeaseKeepAliveResponse>> renewals = new ArrayList<>();
+    private final KeepAliveStream stream =
+            new KeepAliveStream(
+                    call,
+                    id -> {
+                        if (id == FORBIDDEN) throw EtcdError.PERMISSION_DENIED.exception();
+                        renewals.add(new CompletableFuture<>());
+                        return renewals.getLast();
+                    });
+
+    private void request(long id) {
+        call.demand.acquireUninterruptibly();
+        stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
+    }
+
+    private void complete(int id) {
+        renewals.get(id).complete(LeaseKeepAliveResponse.newBuilder().setID(id).build());
+    }
+
+    @Test
+    void fullWindowRunsConcurrentlyAndRespondsInRequestOrder() throws InterruptedException {
+        for (int id = 0; id < KeepAliveStream.WINDOW; id++) request(id);
+        assertEquals(KeepAliveStream.WINDOW, renewals.size());
+        stream.onCompleted();
+        for (int id = KeepAliveStream.WINDOW - 1; id > 0; id--) complete(id);
+        call.onReady.run();
+        assertEquals(0, call.sent.size());
+        assertEquals(0, call.demand.availablePermits());
+
+        complete(0);
+
+        for (long id = 0; id < KeepAliveStream.WINDOW; id++) assertEquals(id, call.sent.take());
+        assertEquals(Status.Code.OK, call.sent.take());
+    }
+
+    @Test
+    void noRequestIsReadWhileTheClientDoesNotRead() throws InterruptedException {
+        call.ready = false;
+        request(0);
+        complete(0);
+        assertEquals(0L, call.sent.take());
+        call.onReady.run();
+        assertEquals(KeepAliveStream.WINDOW - 1, call.demand.availablePermits());
+
+        call.ready = true;
+        call.onReady.run();
+
+        assertEquals(KeepAliveStream.WINDOW, call.demand.availablePermits());
+    }
+
+    @Test
+    void rejectionFollowsEarlierResponsesAndStopsLaterRenewals() throws InterruptedException {
+        request(0);
+        request(FORBIDDEN);
+        request(1);
+        assertEquals(1, renewals.size());
+        complete(0);
+        assertEquals(0L, call.sent.take());
+        assertEquals(Status.Code.PERMISSION_DENIED, call.sent.take());
+    }
+
+    @Test
+    void failedRenewalEndsTheStreamOnce() throws InterruptedException {
+        request(0);
+        request(1);
+        complete(1);
+        renewals.getFirst().completeExceptionally(EtcdError.NO_LEADER.exception());
+        assertEquals(Status.Code.UNAVAILABLE, call.sent.take());
+        stream.onCompleted();
+        assertEquals(0, call.sent.size());
+    }
+
+    /** Records lease IDs and the final status code. */
+    private static final class Call extends ServerCallStreamObserver<LeaseKeepAliveResponse> {
+        final BlockingQueue<Object> sent = new LinkedBlockingQueue<>();
+        final Semaphore demand = new Semaphore(0);
+        volatile boolean ready = true;
+        Runnable onReady;
+
+        @Override
+        public void onNext(LeaseKeepAliveResponse response) {
+            sent.add(response.getID());
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            sent.add(Status.fromThrowable(failure).getCode());
+        }
+
+        @Override
+        public void onCompleted() {
+            sent.add(Status.Code.OK);
+        }
+
+        @Override
+        public void request(int count) {
+            demand.release(count);
+        }
+
+        @Override
+        public boolean isReady() {
+            return ready;
+        }
+
+        @Override
+        public void setOnReadyHandler(Runnable handler) {
+            onReady = handler;
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+
+        @Override
+        public void setOnCancelHandler(Runnable handler) {}
+
+        @Override
+        public void setCompression(String name) {}
+
+        @Override
+        public void setMessageCompression(boolean enabled) {}
+
+        @Override
+        public void disableAutoRequest() {}
+
+        @Override
+        public void disableAutoInboundFlowControl() {}
+    }
+}

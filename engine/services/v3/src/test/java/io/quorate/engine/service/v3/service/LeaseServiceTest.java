@@ -1,0 +1,259 @@
+package io.quorate.engine.service.v3.service;
+
+import static io.quorate.engine.service.v3.TestRequests.all;
+import static io.quorate.engine.service.v3.TestRequests.assertRejected;
+import static io.quorate.engine.service.v3.TestRequests.get;
+import static io.quorate.engine.service.v3.TestRequests.put;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.Status;
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientResponseObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.api.proto.LeaseGrantRequest;
+import io.quorate.api.proto.LeaseGrantResponse;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.LeaseKeepAliveRequest;
+import io.quorate.api.proto.LeaseKeepAliveResponse;
+import io.quorate.api.proto.LeaseLeasesRequest;
+import io.quorate.api.proto.LeaseRevokeRequest;
+import io.quorate.api.proto.LeaseRevokeResponse;
+import io.quorate.api.proto.LeaseStatus;
+import io.quorate.api.proto.LeaseTimeToLiveRequest;
+import io.quorate.api.proto.LeaseTimeToLiveResponse;
+import io.quorate.engine.service.v3.TestRequests;
+import io.quorate.engine.service.v3.TestServer;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+
+/** Leases as a client meets them. */
+class LeaseServiceTest {
+    private static final String NOT_FOUND = "etcdserver: requested lease not found";
+
+    private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
+    private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
+
+    @AfterEach
+    void stop() {
+        server.close();
+        assertFalse(server.failure.isDone(), "the member failed");
+    }
+
+    @Test
+    @Tag("LE-01")
+    @Tag("LE-02")
+    @Tag("LE-04")
+    void grantReturnsActualIdAndTtl() {
+        LeaseGrantResponse serverAssigned = grant(0, 1);
+        assertTrue(serverAssigned.getID() > 0);
+        assertEquals(2, serverAssigned.getTTL());
+        assertEquals("", serverAssigned.getError());
+        assertEquals(1, serverAssigned.getHeader().getRevision());
+        assertEquals(server.node.memberId(), serverAssigned.getHeader().getMemberId());
+        LeaseGrantResponse clientAssigned = grant(-77, 60);
+        assertEquals(-77, clientAssigned.getID());
+        assertEquals(60, clientAssigned.getTTL());
+    }
+
+    @Test
+    @Tag("LE-03")
+    @Tag("LE-05")
+    @Tag("LE-06")
+    @Tag("ER-12")
+    @Tag("ER-13")
+    @Tag("ER-14")
+    void invalidRequestsReturnEtcdErrors() {
+        grant(7, 60);
+        assertRejected(
+                Status.Code.FAILED_PRECONDITION,
+                "etcdserver: lease already exists",
+                () -> grant(7, 60));
+        assertRejected(
+                Status.Code.OUT_OF_RANGE,
+                "etcdserver: too large lease TTL",
+                () -> grant(8, 9_000_000_001L));
+        assertEquals(9_000_000_000L, grant(8, 9_000_000_000L).getTTL());
+        assertRejected(Status.Code.NOT_FOUND, NOT_FOUND, () -> revoke(99));
+        assertRejected(
+                Status.Code.NOT_FOUND,
+                NOT_FOUND,
+                () -> server.kv.put(put("k", "v").toBuilder().setLease(99).build()));
+    }
+
+    @Test
+    @Tag("LE-06")
+    @Tag("LE-10")
+    @Tag("SE-08")
+    void revokeDeletesAttachedKeys() {
+        grant(7, 60);
+        for (String key : List.of("b", "a")) {
+            server.kv.put(put(key, "v").toBuilder().setLease(7).build());
+        }
+        server.kv.put(put("c", "v"));
+        LeaseTimeToLiveResponse withKeys = timeToLive(7, true);
+        assertEquals(60, withKeys.getGrantedTTL());
+        assertTrue(withKeys.getTTL() >= 0 && withKeys.getTTL() <= 60, "TTL " + withKeys.getTTL());
+        assertEquals(
+                List.of(TestRequests.bytes("a"), TestRequests.bytes("b")), withKeys.getKeysList());
+        assertEquals(4, withKeys.getHeader().getRevision());
+        assertEquals(List.of(), timeToLive(7, false).getKeysList());
+        assertEquals(7, server.kv.range(get("a")).getKvs(0).getLease());
+
+        assertEquals(5, revoke(7).getHeader().getRevision());
+        assertEquals(1, server.kv.range(all()).getCount());
+        LeaseTimeToLiveResponse revoked = timeToLive(7, true);
+        assertEquals(-1, revoked.getTTL());
+        assertEquals(0, revoked.getGrantedTTL());
+        assertEquals(7, revoked.getID());
+        assertEquals(5, revoked.getHeader().getRevision());
+    }
+
+    @Test
+    @Tag("LE-12")
+    void leasesAreListedInExpiryOrder() {
+        grant(1, 300);
+        grant(2, 100);
+        grant(3, 200);
+        assertEquals(
+                List.of(2L, 3L, 1L),
+                leases.leaseLeases(LeaseLeasesRequest.getDefaultInstance()).getLeasesList().stream()
+                        .map(LeaseStatus::getID)
+                        .toList());
+    }
+
+    @Test
+    @Tag("LE-07")
+    @Tag("LE-08")
+    void oneStreamRenewsSeveralLeases() throws InterruptedException {
+        grant(7, 60);
+        grant(8, 90);
+        ResponseRecorder responses = new ResponseRecorder();
+        StreamObserver<LeaseKeepAliveRequest> requests =
+                LeaseGrpc.newStub(server.channel).leaseKeepAlive(responses);
+        for (long id : new long[] {7, 99, 8}) {
+            requests.onNext(keepAlive(id));
+        }
+        assertResponse(7, 60, responses.take());
+        assertResponse(99, 0, responses.take());
+        assertResponse(8, 90, responses.take());
+        revoke(7);
+        requests.onNext(keepAlive(7));
+        assertResponse(7, 0, responses.take());
+        requests.onCompleted();
+        assertEquals(Status.OK, responses.end.orTimeout(60, TimeUnit.SECONDS).join());
+    }
+
+    @Test
+    @Tag("LE-07")
+    @Tag("SE-76")
+    void streamStaysOpenAfterLeaseExpires() throws InterruptedException {
+        // Long enough for the put on a slow machine.
+        grant(7, 5);
+        server.kv.put(put("k", "v").toBuilder().setLease(7).build());
+        ResponseRecorder responses = new ResponseRecorder();
+        StreamObserver<LeaseKeepAliveRequest> requests =
+                LeaseGrpc.newStub(server.channel).leaseKeepAlive(responses);
+        while (server.kv.range(get("k")).getCount() > 0) {
+            Thread.onSpinWait();
+        }
+        requests.onNext(keepAlive(7));
+        assertResponse(7, 0, responses.take());
+        grant(7, 60);
+        requests.onNext(keepAlive(7));
+        assertResponse(7, 60, responses.take());
+    }
+
+    /** A client that sends and does not read makes the server wait, not remember. */
+    @Test
+    @Tag("T27")
+    void slowReaderReceivesAllRenewalResponses() throws InterruptedException {
+        int renewals = 20_000;
+        for (int id = 1; id <= 100; id++) {
+            grant(id, 600);
+        }
+        ResponseRecorder responses = new ResponseRecorder();
+        responses.initialDemand = 0;
+        LeaseGrpc.newStub(server.channel).leaseKeepAlive(responses);
+        for (int i = 0; i < renewals; i++) {
+            responses.requests.onNext(keepAlive(1 + i % 100));
+        }
+        responses.requests.request(renewals);
+        for (int i = 0; i < renewals; i++) {
+            assertResponse(1 + i % 100, 600, responses.take());
+        }
+    }
+
+    private LeaseGrantResponse grant(long id, long ttl) {
+        return leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build());
+    }
+
+    private LeaseRevokeResponse revoke(long id) {
+        return leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build());
+    }
+
+    private LeaseTimeToLiveResponse timeToLive(long id, boolean keys) {
+        return leases.leaseTimeToLive(
+                LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build());
+    }
+
+    private static LeaseKeepAliveRequest keepAlive(long id) {
+        return LeaseKeepAliveRequest.newBuilder().setID(id).build();
+    }
+
+    private void assertResponse(long id, long ttl, LeaseKeepAliveResponse response) {
+        assertEquals(id, response.getID());
+        assertEquals(ttl, response.getTTL());
+        assertEquals(server.node.clusterId(), response.getHeader().getClusterId());
+    }
+
+    private static final class ResponseRecorder
+            implements ClientResponseObserver<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
+        final BlockingQueue<LeaseKeepAliveResponse> received = new LinkedBlockingQueue<>();
+        final CompletableFuture<Status> end = new CompletableFuture<>();
+
+        /** Answers to take at first, all when negative. */
+        int initialDemand = -1;
+
+        ClientCallStreamObserver<LeaseKeepAliveRequest> requests;
+
+        @Override
+        public void beforeStart(ClientCallStreamObserver<LeaseKeepAliveRequest> stream) {
+            requests = stream;
+            if (initialDemand >= 0) {
+                stream.disableAutoRequestWithInitial(initialDemand);
+            }
+        }
+
+        LeaseKeepAliveResponse take() throws InterruptedException {
+            LeaseKeepAliveResponse response = received.poll(60, TimeUnit.SECONDS);
+            assertFalse(response == null, () -> "no answer; the stream: " + end);
+            return response;
+        }
+
+        @Override
+        public void onNext(LeaseKeepAliveResponse response) {
+            received.add(response);
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            end.complete(Status.fromThrowable(failure));
+        }
+
+        @Override
+        public void onCompleted() {
+            end.complete(Status.OK);
+        }
+    }
+}

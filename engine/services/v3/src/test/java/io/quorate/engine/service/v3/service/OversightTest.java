@@ -1,0 +1,369 @@
+package io.quorate.engine.service.v3.service;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.MetadataUtils;
+import io.grpc.stub.StreamObserver;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.proto.AuthEnableRequest;
+import io.quorate.api.proto.AuthGrpc;
+import io.quorate.api.proto.AuthRoleAddRequest;
+import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.AuthUserGrantRoleRequest;
+import io.quorate.api.proto.AuthenticateRequest;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrantRequest;
+import io.quorate.api.proto.LeaseGrpc;
+import io.quorate.api.proto.LeaseKeepAliveRequest;
+import io.quorate.api.proto.LeaseKeepAliveResponse;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.auth.Permission;
+import io.quorate.api.proto.lock.LockGrpc;
+import io.quorate.api.proto.lock.LockRequest;
+import io.quorate.engine.auth.Passwords;
+import io.quorate.engine.service.policy.AuditTrail;
+import io.quorate.engine.service.policy.RequestLimit;
+import io.quorate.engine.service.policy.RequestLimiter;
+import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.WatchClient;
+import io.quorate.spi.audit.AuditListener;
+import io.quorate.spi.audit.AuditRecord;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+
+/** What the audit log is told of calls, and which calls a limit holds back. */
+@Timeout(120)
+class OversightTest {
+    private static final String SECRET = "secret";
+
+    private final BlockingQueue<AuditRecord> records = new LinkedBlockingQueue<>();
+    private TestServer server;
+
+    private final class RecordingListener implements AuditListener {
+        @Override
+        public void record(List<AuditRecord> batch, long dropped) {
+            records.addAll(batch);
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    private void start(boolean auditAll, String... limits) {
+        MetricRegistry metrics = new MetricRegistry();
+        server =
+                new TestServer(
+                        new ServiceSettings(
+                                ServiceSettings.DEFAULT_MAX_REQUEST_BYTES,
+                                ServiceSettings.DEFAULT_MAX_TXN_OPS,
+                                ServiceSettings.DEFAULT_QUOTA_BYTES,
+                                ServiceSettings.DEFAULT_SLOW_REQUEST_THRESHOLD,
+                                Duration.ofMinutes(10),
+                                false,
+                                Passwords.MIN_COST),
+                        new RequestPolicies(
+                                Optional.of(
+                                        new AuditTrail(
+                                                auditAll,
+                                                Map.of("test", new RecordingListener()),
+                                                metrics)),
+                                Optional.of(
+                                        new RequestLimiter(
+                                                List.of(limits).stream()
+                                                        .map(RequestLimit::parse)
+                                                        .toList(),
+                                                metrics))));
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+        assertFalse(server.failure.isDone(), "the member failed");
+    }
+
+    /** The next record, as its line without time, address and revision. */
+    private String next() throws InterruptedException {
+        AuditRecord record = records.poll(30, TimeUnit.SECONDS);
+        String line = record.toJson();
+        assertFalse(line.contains(SECRET), line);
+        assertFalse(record.remote().isEmpty(), line);
+        return line.replaceAll("\"(time|remote)\":\"[^\"]*\",|\"revision\":\\d+,", "")
+                .replaceAll("\"lease\":\"[0-9a-f]+\"", "\"lease\":\"ID\"");
+    }
+
+    private static ByteString bytes(String text) {
+        return ByteString.copyFromUtf8(text);
+    }
+
+    private static PutRequest put(String key) {
+        return PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(SECRET)).build();
+    }
+
+    private static RangeRequest get(String key) {
+        return RangeRequest.newBuilder().setKey(bytes(key)).build();
+    }
+
+    private static io.grpc.ClientInterceptor token(String token) {
+        Metadata metadata = new Metadata();
+        metadata.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
+        return MetadataUtils.newAttachHeadersInterceptor(metadata);
+    }
+
+    @Test
+    void writesAreAuditedWithKeysAndReadsAreNot() throws Exception {
+        start(false);
+        server.kv.put(put("a"));
+        server.kv.range(get("a"));
+        server.kv.txn(
+                TxnRequest.newBuilder()
+                        .addSuccess(RequestOp.newBuilder().setRequestRange(get("a")))
+                        .build());
+        server.kv.txn(
+                TxnRequest.newBuilder()
+                        .addCompare(Compare.newBuilder().setKey(bytes("c")).setValue(bytes(SECRET)))
+                        .addSuccess(RequestOp.newBuilder().setRequestPut(put("x")))
+                        .addFailure(RequestOp.newBuilder().setRequestRange(get("y")))
+                        .build());
+        server.kv.deleteRange(
+                DeleteRangeRequest.newBuilder().setKey(bytes("a")).setRangeEnd(bytes("b")).build());
+        LeaseGrpc.newBlockingStub(server.channel)
+                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build());
+        assertThrows(StatusRuntimeException.class, () -> server.kv.put(put("")));
+        AuditRecord first = records.peek();
+        assertEquals(
+                "{\"method\":\"/etcdserverpb.KV/Put\",\"targets\":[{\"key\":\"a\"}],\"code\":\"OK\"}",
+                next());
+        assertEquals(2, first.revision());
+        assertEquals(
+                "{\"method\":\"/etcdserverpb.KV/Txn\",\"targets\":[{\"key\":\"x\"},{\"key\":\"y\"}],\"code\":\"OK\"}",
+                next());
+        assertEquals(
+                "{\"method\":\"/etcdserverpb.KV/DeleteRange\",\"targets\":[{\"key\":\"a\",\"range_end\":\"b\"}],\"code\":\"OK\"}",
+                next());
+        assertEquals(
+                "{\"method\":\"/etcdserverpb.Lease/LeaseGrant\",\"targets\":[{\"lease\":\"ID\"}],\"code\":\"OK\"}",
+                next());
+        assertEquals(
+                "{\"method\":\"/etcdserverpb.KV/Put\",\"targets\":[{\"key\":\"\"}],\"code\":\"INVALID_ARGUMENT\",\"error\":\"etcdserver:"
+                        + " key is not provided\"}",
+                next());
+    }
+
+    /** The user "u" may write "a"; root's password is the secret. */
+    private void enableAuth() {
+        AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(server.channel);
+        for (String user : List.of("root", "u")) {
+            auth.userAdd(AuthUserAddRequest.newBuilder().setName(user).setPassword(SECRET).build());
+        }
+        auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("r").build());
+        auth.roleGrantPermission(
+                AuthRoleGrantPermissionRequest.newBuilder()
+                        .setName("r")
+                        .setPerm(
+                                Permission.newBuilder()
+                                        .setPermType(Permission.Type.READWRITE)
+                                        .setKey(bytes("a")))
+                        .build());
+        auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser("u").setRole("r").build());
+        auth.userGrantRole(
+                AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+        auth.authEnable(AuthEnableRequest.getDefaultInstance());
+    }
+
+    private String login(String user) {
+        return AuthGrpc.newBlockingStub(server.channel)
+                .authenticate(
+                        AuthenticateRequest.newBuilder().setName(user).setPassword(SECRET).build())
+                .getToken();
+    }
+
+    @Test
+    void auditRecordsIncludeUserAndDeniedRequests() throws Exception {
+        start(false);
+        enableAuth();
+        assertEquals(
+                "{\"method\":\"/etcdserverpb.Auth/UserAdd\",\"targets\":[{\"user\":\"root\"}],\"code\":\"OK\"}",
+                next());
+        for (int i = 0; i < 3; i++) next();
+        assertEquals(
+                "{\"method\":\"/etcdserverpb.Auth/UserGrantRole\",\"targets\":[{\"user\":\"u\"},{\"role\":\"r\"}],\"code\":\"OK\"}",
+                next());
+        for (int i = 0; i < 2; i++) next();
+        KVGrpc.KVBlockingStub kv = server.kv.withInterceptors(token(login("u")));
+        kv.put(put("a"));
+        assertThrows(StatusRuntimeException.class, () -> kv.range(get("b")));
+        assertThrows(StatusRuntimeException.class, () -> server.kv.range(get("b")));
+        assertThrows(
+                StatusRuntimeException.class,
+                () -> server.kv.withInterceptors(token(SECRET)).put(put("a")));
+        assertThrows(StatusRuntimeException.class, () -> login("nobody"));
+        assertEquals(
+                """
+                {"method":"/etcdserverpb.Auth/Authenticate","targets":[{"user":"u"}],"code":"OK"}
+                {"user":"u","method":"/etcdserverpb.KV/Put","targets":[{"key":"a"}],"code":"OK"}
+                {"user":"u","method":"/etcdserverpb.KV/Range","targets":[{"key":"b"}],"code":"PERMISSION_DENIED","error":"etcdserver: permission denied"}
+                {"method":"/etcdserverpb.KV/Range","targets":[{"key":"b"}],"code":"INVALID_ARGUMENT","error":"etcdserver: user name is empty"}
+                {"method":"/etcdserverpb.KV/Put","targets":[{"key":"a"}],"code":"UNAUTHENTICATED","error":"etcdserver: invalid auth token"}
+                {"method":"/etcdserverpb.Auth/Authenticate","targets":[{"user":"nobody"}],"code":"INVALID_ARGUMENT","error":"etcdserver: authentication failed, invalid user ID or password"}
+                """
+                        .strip(),
+                String.join("\n", next(), next(), next(), next(), next(), next()));
+    }
+
+    /** The stream goes on when one of its watches is refused. */
+    @Test
+    void rejectedWatchIsAudited() throws Exception {
+        start(false);
+        enableAuth();
+        for (int i = 0; i < 7; i++) next();
+        try (WatchClient watch = new WatchClient(server.channel)) {
+            watch.create("b");
+            assertEquals(
+                    "{\"method\":\"/etcdserverpb.Watch/Watch\",\"targets\":[{\"key\":\"b\"}],\"code\":\"INVALID_ARGUMENT\",\"error\":\"etcdserver:"
+                            + " user name is empty\"}",
+                    next());
+        }
+    }
+
+    @Test
+    void readsAreAuditedInAuditAllMode() throws Exception {
+        start(true);
+        server.kv.range(get("a"));
+        assertEquals(
+                "{\"method\":\"/etcdserverpb.KV/Range\",\"targets\":[{\"key\":\"a\"}],\"code\":\"OK\"}",
+                next());
+    }
+
+    /** The first call has used the limit of ten seconds, and the next does not wait so long. */
+    @Test
+    void onlyRequestsOverTheirLimitAreRejected() throws Exception {
+        start(false, "prefix:/jobs/ bytes=10", "user:u bytes=10");
+        server.kv.put(put("/jobs/" + "1".repeat(100)));
+        StatusRuntimeException rejected =
+                assertThrows(StatusRuntimeException.class, () -> server.kv.put(put("/jobs/2")));
+        assertEquals(Status.Code.RESOURCE_EXHAUSTED, rejected.getStatus().getCode());
+        assertEquals("etcdserver: too many requests", rejected.getStatus().getDescription());
+        server.kv.put(put("/web/1"));
+        next();
+        assertEquals(
+                "{\"method\":\"/etcdserverpb.KV/Put\",\"targets\":[{\"key\":\"/jobs/2\"}],\"code\":\"RESOURCE_EXHAUSTED\",\"error\":\"etcdserver:"
+                        + " too many requests\"}",
+                next());
+        next();
+        enableAuth();
+        KVGrpc.KVBlockingStub kv = server.kv.withInterceptors(token(login("u")));
+        kv.put(put("a").toBuilder().setValue(bytes("v".repeat(1000))).build());
+        assertThrows(StatusRuntimeException.class, () -> kv.put(put("a")));
+        server.kv.withInterceptors(token(login("root"))).put(put("a"));
+    }
+
+    @Test
+    void leasesAndLocksBypassGlobalLimit() throws Exception {
+        start(false, "all bytes=10");
+        server.kv.put(put("a".repeat(1000)));
+        long lease =
+                LeaseGrpc.newBlockingStub(server.channel)
+                        .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build())
+                        .getID();
+        assertThrows(StatusRuntimeException.class, () -> server.kv.put(put("a")));
+        LockGrpc.newBlockingStub(server.channel)
+                .lock(LockRequest.newBuilder().setName(bytes("l")).setLease(lease).build());
+        CompletableFuture<LeaseKeepAliveResponse> renewed = new CompletableFuture<>();
+        StreamObserver<LeaseKeepAliveRequest> renewals =
+                LeaseGrpc.newStub(server.channel)
+                        .leaseKeepAlive(
+                                new StreamObserver<>() {
+                                    @Override
+                                    public void onNext(LeaseKeepAliveResponse response) {
+                                        renewed.complete(response);
+                                    }
+
+                                    @Override
+                                    public void onError(Throwable failure) {
+                                        renewed.completeExceptionally(failure);
+                                    }
+
+                                    @Override
+                                    public void onCompleted() {}
+                                });
+        renewals.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+        assertEquals(60, renewed.get(30, TimeUnit.SECONDS).getTTL());
+        renewals.onCompleted();
+    }
+
+    @Test
+    void malformedUnaryCallReleasesConcurrencySlot() throws Exception {
+        start(false, "all open=1");
+        var streamed = KVGrpc.getPutMethod().toBuilder().setType(MethodType.BIDI_STREAMING).build();
+        for (int requests : new int[] {0, 2}) {
+            CompletableFuture<Status> ended = new CompletableFuture<>();
+            var call = server.channel.newCall(streamed, CallOptions.DEFAULT);
+            call.start(
+                    new ClientCall.Listener<>() {
+                        @Override
+                        public void onClose(Status status, Metadata trailers) {
+                            ended.complete(status);
+                        }
+                    },
+                    new Metadata());
+            for (int i = 0; i < requests; i++) call.sendMessage(put("a"));
+            call.halfClose();
+
+            assertFalse(ended.get(30, TimeUnit.SECONDS).isOk());
+            server.kv.put(put("a"));
+        }
+    }
+
+    @Test
+    void largeTxnListsWritesBeforeReads() throws Exception {
+        start(false);
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        for (int i = 0; i < 40; i++) txn.addSuccessBuilder().setRequestRange(get("read"));
+        txn.addSuccessBuilder().setRequestPut(put("written"));
+
+        server.kv.txn(txn.build());
+
+        assertEquals("written", records.take().targets().getFirst().name());
+    }
+
+    /** Clients put all their watches on one stream. */
+    @Test
+    void eachWatchIsAuditedInAuditAllMode() throws Exception {
+        start(true);
+        try (WatchClient watch = new WatchClient(server.channel)) {
+            watch.create("a");
+            watch.create("b");
+
+            assertEquals("a", records.take().targets().getFirst().name());
+            assertEquals("b", records.take().targets().getFirst().name());
+        }
+    }
+}

@@ -1,0 +1,196 @@
+package io.quorate.engine.service.v3.service;
+
+import static io.quorate.engine.service.v3.TestRequests.all;
+import static io.quorate.engine.service.v3.TestRequests.assertRejected;
+import static io.quorate.engine.service.v3.TestRequests.bytes;
+import static io.quorate.engine.service.v3.TestRequests.get;
+import static io.quorate.engine.service.v3.TestRequests.put;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
+import io.quorate.api.proto.RangeStreamResponse;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.engine.service.v3.TestServer;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** Ranges in pieces as a client meets them. */
+class RangeStreamSenderTest {
+    private static final int CHUNK_BYTES = 16 << 10;
+    private static final int VALUE_BYTES = 1 << 10;
+    private static final int KEYS = 100;
+
+    private final TestServer server =
+            new TestServer(
+                    new ServiceSettings(
+                            CHUNK_BYTES,
+                            ServiceSettings.DEFAULT_MAX_TXN_OPS,
+                            ServiceSettings.DEFAULT_QUOTA_BYTES,
+                            ServiceSettings.DEFAULT_SLOW_REQUEST_THRESHOLD,
+                            ServiceSettings.DEFAULT_WATCH_PROGRESS_INTERVAL,
+                            false,
+                            ServiceSettings.DEFAULT_BCRYPT_COST));
+
+    @AfterEach
+    void stop() {
+        server.close();
+        assertFalse(server.failure.isDone(), "the member failed");
+    }
+
+    @Test
+    @Tag("KV-25")
+    @Tag("KV-26")
+    @Tag("KV-27")
+    void mergedChunksEqualUnaryResponse() {
+        fill(KEYS);
+        List<RangeResponse> chunks = stream(all());
+
+        assertTrue(chunks.size() > 3, chunks.size() + " pieces");
+        assertEquals(10, chunks.getFirst().getKvsCount());
+        for (RangeResponse chunk : chunks) {
+            assertTrue(chunk.getKvsCount() > 0);
+            assertTrue(chunk.getSerializedSize() <= 2 * (CHUNK_BYTES + 2 * VALUE_BYTES));
+        }
+        for (RangeResponse chunk : chunks.subList(0, chunks.size() - 1)) {
+            assertFalse(chunk.hasHeader());
+            assertFalse(chunk.getMore());
+            assertEquals(0, chunk.getCount());
+        }
+        assertEquals(server.kv.range(all()), merged(chunks));
+    }
+
+    @Test
+    @Tag("KV-27")
+    void limitSetsMoreFlag() {
+        fill(KEYS);
+        RangeRequest limited = all().toBuilder().setLimit(33).build();
+        RangeResponse merged = merged(stream(limited));
+        assertEquals(server.kv.range(limited), merged);
+        assertTrue(merged.getMore());
+        assertEquals(KEYS, merged.getCount());
+    }
+
+    @Test
+    @Tag("KV-28")
+    void allChunksAreReadAtOneRevision() {
+        fill(KEYS);
+        RangeResponse before = server.kv.range(all());
+        Iterator<RangeStreamResponse> stream = server.kv.rangeStream(all());
+        List<RangeResponse> chunks = new ArrayList<>();
+        chunks.add(stream.next().getRangeResponse());
+
+        server.kv.put(put("zz", "written after the first piece"));
+        stream.forEachRemaining(chunk -> chunks.add(chunk.getRangeResponse()));
+
+        assertEquals(before, merged(chunks));
+    }
+
+    @Test
+    @Tag("KV-29")
+    void sortingAndRevisionFiltersAreUnimplemented() {
+        String sort = "RangeStream does not support custom sort orders";
+        String filters = "RangeStream does not support revision filters";
+        RangeRequest.Builder range = all().toBuilder();
+        assertUnimplemented(sort, range.setSortOrder(RangeRequest.SortOrder.DESCEND));
+        range.setSortOrder(RangeRequest.SortOrder.ASCEND);
+        assertUnimplemented(sort, range.setSortTarget(RangeRequest.SortTarget.MOD));
+        range.clear().mergeFrom(all());
+        assertUnimplemented(filters, range.setMinModRevision(1));
+        assertUnimplemented(filters, range.clearMinModRevision().setMaxModRevision(1));
+        assertUnimplemented(filters, range.clearMaxModRevision().setMinCreateRevision(1));
+        assertUnimplemented(filters, range.clearMinCreateRevision().setMaxCreateRevision(1));
+        assertRejected(
+                Status.Code.OUT_OF_RANGE,
+                "etcdserver: mvcc: required revision is a future revision",
+                () -> stream(get("k").toBuilder().setRevision(9).build()));
+    }
+
+    private void assertUnimplemented(String text, RangeRequest.Builder range) {
+        assertRejected(Status.Code.UNIMPLEMENTED, text, () -> stream(range.build()));
+    }
+
+    @Test
+    @Tag("KV-30")
+    void countOnlyReturnsOneChunk() {
+        fill(KEYS);
+        List<RangeResponse> chunks = stream(all().toBuilder().setCountOnly(true).build());
+        assertEquals(1, chunks.size());
+        assertEquals(KEYS, chunks.getFirst().getCount());
+        assertEquals(server.kv.range(all()).getHeader(), chunks.getFirst().getHeader());
+    }
+
+    @Test
+    @Tag("KV-25")
+    void emptyRangeReturnsOneChunkWithHeader() {
+        assertEquals(List.of(server.kv.range(all())), stream(all()));
+    }
+
+    /** More than a client buffers, so that the server would have to wait for it. */
+    @Test
+    @Tag("KV-24")
+    void cancellationStopsTheStream() {
+        fill(3000);
+        AtomicReference<Iterator<RangeStreamResponse>> stream = new AtomicReference<>();
+        Context.CancellableContext call = Context.current().withCancellation();
+        call.run(() -> stream.set(server.kv.rangeStream(all())));
+        stream.get().next();
+
+        call.cancel(null);
+
+        assertThrows(
+                StatusRuntimeException.class, () -> stream.get().forEachRemaining(chunk -> {}));
+        String cancelled =
+                "grpc_server_handled_total{grpc_code=\"Canceled\",grpc_method=\"RangeStream\","
+                        + "grpc_service=\"etcdserverpb.KV\",grpc_type=\"server_stream\"} 1\n";
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+        while (!server.metricsText().contains(cancelled)) {
+            assertTrue(System.nanoTime() < deadline, "the call was not ended");
+            Thread.onSpinWait();
+        }
+        assertEquals(3000, server.kv.range(all()).getCount());
+    }
+
+    private void fill(int keys) {
+        ByteString value = ByteString.copyFrom(new byte[VALUE_BYTES]);
+        for (int first = 0; first < keys; first += KEYS) {
+            TxnRequest.Builder batch = TxnRequest.newBuilder();
+            for (int i = first; i < first + KEYS; i++) {
+                batch.addSuccessBuilder()
+                        .getRequestPutBuilder()
+                        .setKey(bytes("key%05d".formatted(i)))
+                        .setValue(value);
+            }
+            server.kv.txn(batch.build());
+        }
+    }
+
+    private List<RangeResponse> stream(RangeRequest range) {
+        List<RangeResponse> chunks = new ArrayList<>();
+        server.kv.rangeStream(range).forEachRemaining(p -> chunks.add(p.getRangeResponse()));
+        return chunks;
+    }
+
+    private static RangeResponse merged(List<RangeResponse> chunks) {
+        RangeResponse.Builder all = RangeResponse.newBuilder();
+        chunks.forEach(all::mergeFrom);
+        return all.build();
+    }
+}

@@ -1,0 +1,261 @@
+package io.quorate.engine.state;
+
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.index.IndexEntry;
+import io.quorate.engine.state.index.KeyIndex;
+import io.quorate.engine.state.index.KeyRange;
+import io.quorate.engine.state.lease.Lease;
+import io.quorate.engine.state.lease.LeaseStore;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.mvcc.IndexSnapshot;
+import io.quorate.engine.state.mvcc.ReadTxn;
+import io.quorate.engine.state.mvcc.RecordCache;
+import io.quorate.engine.state.mvcc.RecordReader;
+import io.quorate.engine.state.mvcc.TxnPlan;
+import io.quorate.engine.state.schema.KeyValueCodec;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.state.schema.RevisionKey;
+import io.quorate.engine.state.watch.EventHistory;
+import io.quorate.engine.state.watch.WatchEvent;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.WriteBatch;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The one writer of keys: what a command changes goes into the newest index and into the batch that
+ * the next commit takes. A command is checked wholly before its first change, so a refused one
+ * leaves nothing behind. Used by the apply thread.
+ */
+final class WriteTxn {
+    private final StateStore store;
+    private final KeyIndex index;
+    private final RecordCache cache;
+    private final LeaseStore leases;
+    private final EventHistory history;
+
+    private WriteBatch batch = new WriteBatch();
+    private long revision;
+    private long compactRevision;
+
+    /** Changes made by the running command: the next sub revision (TX-17). */
+    private int nextSubRevision;
+
+    /** The same changes, for the watches. */
+    private final List<WatchEvent> events = new ArrayList<>();
+
+    WriteTxn(
+            StateStore store,
+            KeyIndex index,
+            RecordCache cache,
+            EventHistory history,
+            LeaseStore leases,
+            long revision,
+            long compactRevision) {
+        this.store = store;
+        this.index = index;
+        this.cache = cache;
+        this.history = history;
+        this.leases = leases;
+        this.revision = revision;
+        this.compactRevision = compactRevision;
+    }
+
+    long revision() {
+        return revision;
+    }
+
+    long compactRevision() {
+        return compactRevision;
+    }
+
+    KeyIndex index() {
+        return index;
+    }
+
+    WriteBatch batch() {
+        return batch;
+    }
+
+    /** The store took the batch. */
+    void committed() {
+        batch = new WriteBatch();
+        cache.committed();
+        history.committed();
+    }
+
+    Result.Put apply(Command.Put put) {
+        try (RecordReader records = newRecordReader()) {
+            TxnPlan.checkPut(readTxn(records), leases::exists, put, List.of());
+            Result.Put result = put(put, records);
+            endCommand();
+            return result;
+        }
+    }
+
+    Result.DeleteRange apply(Command.DeleteRange delete) {
+        try (RecordReader records = newRecordReader()) {
+            Result.DeleteRange result = delete(delete, records);
+            endCommand();
+            return result;
+        }
+    }
+
+    Result.Txn apply(Command.Txn txn) {
+        try (RecordReader records = newRecordReader()) {
+            ReadTxn readTxn = readTxn(records);
+            TxnPlan plan = TxnPlan.choose(readTxn, txn);
+            plan.check(readTxn, leases::exists);
+            List<Result.OpResult> results = execute(plan, records);
+            Result.Txn result = new Result.Txn(newRevision(), plan.succeeded(), results);
+            endCommand();
+            return result;
+        }
+    }
+
+    /** The logical part of a compaction (KV-42, KV-43). */
+    Result.Compact apply(Command.Compact compact) {
+        if (compact.revision() <= compactRevision) throw EtcdError.COMPACTED.exception();
+        if (compact.revision() > revision) throw EtcdError.FUTURE_REVISION.exception();
+        compactRevision = compact.revision();
+        return new Result.Compact(revision);
+    }
+
+    Result.LeaseGrant apply(Command.LeaseGrant grant) {
+        Lease lease = leases.grant(grant, batch);
+        return new Result.LeaseGrant(revision, lease.id(), lease.ttl());
+    }
+
+    /**
+     * Deletes all keys of a lease in one revision, in order, so that all members give them the same
+     * place (SE-08).
+     */
+    Result.Done apply(Command.LeaseRevoke revoke) {
+        if (!leases.exists(revoke.id())) throw EtcdError.LEASE_NOT_FOUND.exception();
+        List<byte[]> keys = leases.keys(revoke.id());
+        leases.revoke(revoke.id(), batch);
+        for (byte[] key : keys) delete(KeyIndex.get(index.root(), key));
+        endCommand();
+        return new Result.Done(revision);
+    }
+
+    Result.Done apply(Command.LeaseCheckpoint checkpoint) {
+        leases.checkpoint(checkpoint, batch);
+        return new Result.Done(revision);
+    }
+
+    /** The revision after the changes made so far by the running command. */
+    private long newRevision() {
+        return nextSubRevision == 0 ? revision : revision + 1;
+    }
+
+    private void endCommand() {
+        revision = newRevision();
+        if (nextSubRevision > 0) history.append(revision, List.copyOf(events));
+        nextSubRevision = 0;
+        leases.endCommand();
+        events.clear();
+    }
+
+    private RecordReader newRecordReader() {
+        // Nobody but this thread moves the compact revision: its own reads are never overtaken.
+        return new RecordReader(store, () -> compactRevision, StateMachine.NEVER_CANCELED);
+    }
+
+    /** What the running command sees: the state with its own changes (TX-16). */
+    private ReadTxn readTxn(RecordReader records) {
+        return new ReadTxn(
+                new IndexSnapshot(index.root(), newRevision(), compactRevision, null), records);
+    }
+
+    private List<Result.OpResult> execute(TxnPlan plan, RecordReader records) {
+        List<Result.OpResult> results = new ArrayList<>(plan.ops().size());
+        int nested = 0;
+        for (Command.Op op : plan.ops()) {
+            results.add(
+                    switch (op) {
+                        case Command.RangeOp(RangeQuery query) ->
+                                new Result.RangeOpResult(readTxn(records).range(query));
+                        case Command.PutOp(Command.Put put) ->
+                                new Result.PutOpResult(put(put, records));
+                        case Command.DeleteRangeOp(Command.DeleteRange delete) ->
+                                new Result.DeleteRangeOpResult(delete(delete, records));
+                        case Command.TxnOp ignored ->
+                                executeNested(plan.nested().get(nested++), records);
+                        case Command.EmptyOp ignored -> throw TxnPlan.emptyOpException();
+                    });
+        }
+        return results;
+    }
+
+    private Result.OpResult executeNested(TxnPlan plan, RecordReader records) {
+        return new Result.TxnOpResult(new Result.Txn(0, plan.succeeded(), execute(plan, records)));
+    }
+
+    private Result.Put put(Command.Put put, RecordReader records) {
+        KeyValue old = null;
+        if (put.prevKv() || put.ignoreValue() || put.ignoreLease()) {
+            ReadTxn readTxn = readTxn(records);
+            IndexEntry previous = readTxn.current(put.key());
+            if (previous != null) old = readTxn.load(previous);
+        }
+        byte[] value = put.ignoreValue() ? old.value() : put.value();
+        long lease = put.ignoreLease() ? old.lease() : put.lease();
+        index.put(put.key(), newest -> newVersion(put.key(), newest, value, lease));
+        return new Result.Put(newRevision(), put.prevKv() ? old : null);
+    }
+
+    private IndexEntry newVersion(byte[] requestKey, IndexEntry newest, byte[] value, long lease) {
+        boolean exists = newest != null && !newest.tombstone();
+        byte[] key = newest == null ? requestKey : newest.key;
+        long mainRevision = revision + 1;
+        long createRevision = exists ? newest.createRevision() : mainRevision;
+        long version = exists ? newest.version() + 1 : 1;
+        byte[] record =
+                KeyValueCodec.encode(key, createRevision, mainRevision, version, value, lease);
+        leases.reassign(key, newest == null ? 0 : newest.lease(), lease);
+        return addVersion(
+                IndexEntry.put(
+                        key,
+                        mainRevision,
+                        nextSubRevision,
+                        createRevision,
+                        version,
+                        lease,
+                        newest,
+                        record));
+    }
+
+    private Result.DeleteRange delete(Command.DeleteRange delete, RecordReader records) {
+        ReadTxn readTxn = readTxn(records);
+        List<IndexEntry> entries = readTxn.current(KeyRange.of(delete.key(), delete.rangeEnd()));
+        List<KeyValue> previous = List.of();
+        if (delete.prevKv()) previous = entries.stream().map(readTxn::load).toList();
+        for (IndexEntry entry : entries) delete(entry);
+        return new Result.DeleteRange(newRevision(), entries.size(), previous);
+    }
+
+    private void delete(IndexEntry entry) {
+        byte[] record = KeyValueCodec.tombstone(entry.key);
+        leases.reassign(entry.key, entry.lease(), 0);
+        index.put(
+                entry.key,
+                newest ->
+                        addVersion(
+                                IndexEntry.tombstone(
+                                        entry.key, revision + 1, nextSubRevision, newest, record)));
+    }
+
+    /** Queues a new version for the store; it has its place among the changes of the command. */
+    private IndexEntry addVersion(IndexEntry entry) {
+        batch.put(Keyspaces.KEY, RevisionKey.of(entry), entry.record());
+        cache.add(entry);
+        events.add(WatchEvent.of(entry));
+        nextSubRevision++;
+        return entry;
+    }
+}

@@ -1,0 +1,108 @@
+package io.quorate.engine.state.auth;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+
+import io.quorate.api.proto.datadir.StoredUser;
+import io.quorate.engine.state.model.Permission;
+import io.quorate.spi.storage.StorageException;
+
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Users and roles as etcd keeps them: by name, in the wire form of authpb.User (name 1, password 2,
+ * roles 3, options 4 with no_password 1) and authpb.Role (name 1, keyPermission 2 with permType 1,
+ * key 2, range_end 3), empty fields left out. Unknown fields are refused: this server would lose
+ * them.
+ */
+final class AuthRecordCodec {
+    private static final String USERS = "authUsers";
+    private static final String ROLES = "authRoles";
+
+    private AuthRecordCodec() {}
+
+    static byte[] encode(User user) {
+        StoredUser.Builder stored =
+                StoredUser.newBuilder()
+                        .setName(ByteString.copyFromUtf8(user.name()))
+                        .setPassword(ByteString.copyFrom(user.password()));
+        for (String role : user.roles()) stored.addRoles(ByteString.copyFromUtf8(role));
+        if (user.hasOptions()) stored.getOptionsBuilder().setNoPassword(user.noPassword());
+        return stored.build().toByteArray();
+    }
+
+    static byte[] encode(Role role) {
+        var stored = io.quorate.api.proto.auth.Role.newBuilder();
+        stored.setName(ByteString.copyFromUtf8(role.name()));
+        for (Permission permission : role.permissions()) {
+            stored.addKeyPermissionBuilder()
+                    .setPermTypeValue(permission.type())
+                    .setKey(ByteString.copyFrom(permission.key()))
+                    .setRangeEnd(ByteString.copyFrom(permission.rangeEnd()));
+        }
+        return stored.build().toByteArray();
+    }
+
+    /**
+     * @throws StorageException.CorruptionException when it is no authpb.User
+     */
+    static User decodeUser(byte[] record) {
+        StoredUser stored = parse(StoredUser.parser(), record, USERS);
+        rejectUnknownFields(stored.getOptions(), USERS);
+        return new User(
+                stored.getName().toStringUtf8(),
+                stored.getPassword().toByteArray(),
+                stored.getRolesList().stream().map(ByteString::toStringUtf8).toList(),
+                stored.hasOptions(),
+                stored.getOptions().getNoPassword());
+    }
+
+    /**
+     * @throws StorageException.CorruptionException when it is no authpb.Role
+     */
+    static Role decodeRole(byte[] record) {
+        var stored = parse(io.quorate.api.proto.auth.Role.parser(), record, ROLES);
+        return new Role(
+                stored.getName().toStringUtf8(),
+                stored.getKeyPermissionList().stream()
+                        .map(AuthRecordCodec::decodePermission)
+                        .toList());
+    }
+
+    private static Permission decodePermission(io.quorate.api.proto.auth.Permission stored) {
+        rejectUnknownFields(stored, ROLES);
+        return new Permission(
+                stored.getPermTypeValue(),
+                stored.getKey().toByteArray(),
+                stored.getRangeEnd().toByteArray());
+    }
+
+    static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static <M extends Message> M parse(Parser<M> parser, byte[] record, String keyspace) {
+        try {
+            M message = parser.parseFrom(record);
+            rejectUnknownFields(message, keyspace);
+            return message;
+        } catch (InvalidProtocolBufferException e) {
+            throw malformed(keyspace);
+        }
+    }
+
+    private static void rejectUnknownFields(Message message, String keyspace) {
+        if (!message.getUnknownFields().isEmpty()) throw malformed(keyspace);
+    }
+
+    private static StorageException malformed(String keyspace) {
+        return new StorageException.CorruptionException(
+                "keyspace "
+                        + keyspace
+                        + ": a record is not a valid etcd 3.7 user or role; restore this member"
+                        + " from a snapshot or from its peers",
+                null);
+    }
+}

@@ -1,0 +1,342 @@
+package io.quorate.engine.state.auth;
+
+import io.quorate.engine.state.command.AuthCommand;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.compat.CompatibilityMode;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.Permission;
+import io.quorate.engine.state.mvcc.RecordReader;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.WriteBatch;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Users, roles, whether auth is on, and the auth revision (AU-*, SE-90..SE-112). Rows are those of
+ * etcd's buckets auth, authUsers and authRoles. Does not touch the revision of the keys. Changed by
+ * the apply thread; any thread takes the newest {@link #state}.
+ */
+public final class AuthStore {
+    /** The value size that every storage plugin must support. */
+    private static final int MAX_RECORD_BYTES = 8 << 20;
+
+    private static final byte[] ENABLED = AuthRecordCodec.utf8("authEnabled");
+    private static final byte[] REVISION = AuthRecordCodec.utf8("authRevision");
+    private static final byte[] ON = {1};
+    private static final byte[] OFF = {0};
+    private static final byte[] NO_PASSWORD = {};
+
+    /** etcd writes this one before it serves; here it goes without saying. */
+    private static final long FIRST_REVISION = 1;
+
+    private volatile AuthState state;
+
+    public AuthStore(ReadView view) {
+        byte[] enabled = view.get(Keyspaces.AUTH, ENABLED);
+        byte[] revision = view.get(Keyspaces.AUTH, REVISION);
+        if (revision != null && revision.length != Long.BYTES) {
+            throw RecordReader.malformed(Keyspaces.AUTH, "authRevision");
+        }
+        Map<String, User> users = new HashMap<>();
+        forEachRecord(
+                view,
+                Keyspaces.AUTH_USERS,
+                record -> {
+                    User user = AuthRecordCodec.decodeUser(record);
+                    users.put(user.name(), user);
+                });
+        Map<String, Role> roles = new HashMap<>();
+        forEachRecord(
+                view,
+                Keyspaces.AUTH_ROLES,
+                record -> {
+                    Role role = AuthRecordCodec.decodeRole(record);
+                    roles.put(role.name(), role);
+                });
+        state =
+                new AuthState(
+                        enabled != null && enabled.length == 1 && enabled[0] == ON[0],
+                        revision == null ? FIRST_REVISION : ByteBuffer.wrap(revision).getLong(),
+                        users,
+                        roles);
+    }
+
+    private static void forEachRecord(ReadView view, Keyspace keyspace, Consumer<byte[]> reader) {
+        try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
+            while (cursor.next()) reader.accept(cursor.value());
+        }
+    }
+
+    public AuthState state() {
+        return state;
+    }
+
+    /**
+     * @param revision of the keys, for the answer
+     * @param index of the log
+     * @param etcdCompatible whether to follow etcd's {@link CompatibilityMode}
+     * @throws EtcdException when it is refused; then nothing changed
+     */
+    public Result apply(
+            AuthCommand command,
+            long revision,
+            long index,
+            boolean etcdCompatible,
+            WriteBatch batch) {
+        AuthState current = state;
+        switch (command) {
+            case AuthCommand.Enable enable -> enable(batch);
+            case AuthCommand.Disable disable -> disable(batch);
+            case AuthCommand.UserAdd add -> addUser(add, batch);
+            case AuthCommand.UserDelete(String name) -> deleteUser(name, batch);
+            case AuthCommand.UserChangePassword change -> changePassword(change, batch);
+            case AuthCommand.UserGrantRole(String user, String role) ->
+                    grantRole(user, role, etcdCompatible, batch);
+            case AuthCommand.UserRevokeRole(String user, String role) ->
+                    revokeRole(user, role, batch);
+            case AuthCommand.RoleAdd(String name) -> addRole(name, batch);
+            case AuthCommand.RoleDelete(String role) -> deleteRole(role, batch);
+            case AuthCommand.RoleGrantPermission grant -> grant(grant, etcdCompatible, batch);
+            case AuthCommand.RoleRevokePermission revoke -> revoke(revoke, batch);
+            case AuthCommand.Status status -> {
+                return new Result.AuthStatus(revision, current.enabled(), current.revision());
+            }
+            case AuthCommand.Authenticate(String name, String prefix) -> {
+                if (!current.enabled()) throw EtcdError.AUTH_NOT_ENABLED.exception();
+                boolean hasPassword =
+                        current.user(name).filter(user -> !user.noPassword()).isPresent();
+                if (!hasPassword) throw EtcdError.AUTH_FAILED.exception();
+                return new Result.Authenticated(revision, current.revision(), index);
+            }
+            case AuthCommand.UserGet(String name) -> {
+                return new Result.Names(revision, existingUser(name).roles());
+            }
+            case AuthCommand.UserList list -> {
+                return new Result.Names(revision, current.userNames());
+            }
+            case AuthCommand.RoleGet(String role) -> {
+                return new Result.Permissions(
+                        revision, AuthState.effectivePermissions(existingRole(role)));
+            }
+            case AuthCommand.RoleList list -> {
+                return new Result.Names(revision, current.roleNames());
+            }
+        }
+        return new Result.Done(revision);
+    }
+
+    /** Turns auth on (AU-01). This changes no user and no role, so the auth revision stays. */
+    private void enable(WriteBatch batch) {
+        if (state.enabled()) return;
+        requireRootUser();
+        batch.put(Keyspaces.AUTH, ENABLED, ON);
+        state = new AuthState(true, state.revision(), copyUsers(), copyRoles());
+    }
+
+    /** Checks the precondition for enabling auth: a user root with the role root. */
+    public void requireRootUser() {
+        User root = state.user(User.ROOT).orElseThrow(EtcdError.ROOT_USER_NOT_EXIST::exception);
+        if (!root.isRoot()) throw EtcdError.ROOT_ROLE_NOT_EXIST.exception();
+    }
+
+    /** Turns auth off (AU-02). */
+    private void disable(WriteBatch batch) {
+        if (!state.enabled()) return;
+        batch.put(Keyspaces.AUTH, ENABLED, OFF);
+        publish(false, copyUsers(), copyRoles(), batch);
+    }
+
+    private void addUser(AuthCommand.UserAdd add, WriteBatch batch) {
+        if (add.name().isEmpty()) throw EtcdError.USER_EMPTY.exception();
+        if (state.user(add.name()).isPresent()) throw EtcdError.USER_EXISTS.exception();
+        byte[] password = add.noPassword() ? NO_PASSWORD : decodePassword(add.hashedPassword());
+        save(new User(add.name(), password, List.of(), true, add.noPassword()), batch);
+    }
+
+    private void deleteUser(String name, WriteBatch batch) {
+        if (state.enabled() && name.equals(User.ROOT)) {
+            throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
+        }
+        existingUser(name);
+        Map<String, User> users = copyUsers();
+        users.remove(name);
+        batch.delete(Keyspaces.AUTH_USERS, AuthRecordCodec.utf8(name));
+        publish(state.enabled(), users, copyRoles(), batch);
+    }
+
+    private void changePassword(AuthCommand.UserChangePassword change, WriteBatch batch) {
+        User user = existingUser(change.name());
+        byte[] password = user.noPassword() ? NO_PASSWORD : decodePassword(change.hashedPassword());
+        save(user.withPassword(password), batch);
+    }
+
+    private static byte[] decodePassword(String hashed) {
+        try {
+            return Base64.getDecoder().decode(hashed);
+        } catch (IllegalArgumentException notBase64) {
+            throw EtcdError.NO_PASSWORD_USER.exception();
+        }
+    }
+
+    /** Gives a user a role (AU-11). The role root need not be there. */
+    private void grantRole(String name, String role, boolean etcdCompatible, WriteBatch batch) {
+        User user = existingUser(name);
+        if (!role.equals(User.ROOT)) existingRole(role);
+        if (user.roles().contains(role)) return;
+        List<String> roles = new ArrayList<>(user.roles());
+        roles.add(role);
+        roles.sort(AuthState.UTF8_ORDER);
+        User granted = user.withRoles(roles);
+        if (!etcdCompatible) checkSize(AuthRecordCodec.encode(granted));
+        save(granted, batch);
+    }
+
+    /** Takes a role from a user (AU-12). */
+    private void revokeRole(String name, String role, WriteBatch batch) {
+        if (state.enabled() && name.equals(User.ROOT) && role.equals(User.ROOT)) {
+            throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
+        }
+        User user = existingUser(name);
+        if (!user.roles().contains(role)) throw EtcdError.ROLE_NOT_GRANTED.exception();
+        save(without(user, role), batch);
+    }
+
+    private static User without(User user, String role) {
+        return user.withRoles(
+                user.roles().stream().filter(existing -> !existing.equals(role)).toList());
+    }
+
+    private void addRole(String name, WriteBatch batch) {
+        if (name.isEmpty()) throw EtcdError.ROLE_EMPTY.exception();
+        if (state.role(name).isPresent()) throw EtcdError.ROLE_EXISTS.exception();
+        save(new Role(name, List.of()), batch);
+    }
+
+    /** Deletes a role and takes it from all users (AU-15). */
+    private void deleteRole(String name, WriteBatch batch) {
+        if (state.enabled() && name.equals(User.ROOT)) {
+            throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
+        }
+        existingRole(name);
+        Map<String, Role> roles = copyRoles();
+        roles.remove(name);
+        batch.delete(Keyspaces.AUTH_ROLES, AuthRecordCodec.utf8(name));
+        Map<String, User> users = copyUsers();
+        for (User user : state.users()) {
+            if (!user.roles().contains(name)) continue;
+            User changed = without(user, name);
+            users.put(user.name(), changed);
+            batch.put(
+                    Keyspaces.AUTH_USERS,
+                    AuthRecordCodec.utf8(user.name()),
+                    AuthRecordCodec.encode(changed));
+        }
+        publish(state.enabled(), users, roles, batch);
+    }
+
+    /** Gives a role a permission, which replaces one for the same range (AU-16). */
+    private void grant(
+            AuthCommand.RoleGrantPermission grant, boolean etcdCompatible, WriteBatch batch) {
+        Permission added =
+                grant.permission().orElseThrow(EtcdError.PERMISSION_NOT_GIVEN::exception);
+        if (!added.hasValidRange()) throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
+        Role role = existingRole(grant.role());
+        List<Permission> permissions = new ArrayList<>(role.permissions());
+        boolean replaced = false;
+        for (int i = 0; i < permissions.size(); i++) {
+            Permission old = permissions.get(i);
+            if (old.hasRange(added.key(), added.rangeEnd())) {
+                permissions.set(i, added);
+                replaced = true;
+            }
+            // Etcd compares with the first permission of that key alone.
+            if (etcdCompatible && Arrays.equals(old.key(), added.key())) break;
+        }
+        if (!replaced) permissions.add(added);
+        permissions.sort(Comparator.comparing(Permission::key, Arrays::compareUnsigned));
+        Role granted = new Role(role.name(), List.copyOf(permissions));
+        if (!etcdCompatible) checkSize(AuthRecordCodec.encode(granted));
+        save(granted, batch);
+    }
+
+    /**
+     * Keeps grants from growing a record beyond what a backend stores. Concurrent grants add up, so
+     * this cannot be checked before the proposal. etcd has no such limit.
+     */
+    private static void checkSize(byte[] record) {
+        if (record.length > MAX_RECORD_BYTES) throw EtcdError.TOO_MANY_GRANTS.exception();
+    }
+
+    /** Takes a permission from a role (AU-18). */
+    private void revoke(AuthCommand.RoleRevokePermission revoke, WriteBatch batch) {
+        Role role = existingRole(revoke.role());
+        List<Permission> remaining =
+                role.permissions().stream()
+                        .filter(existing -> !existing.hasRange(revoke.key(), revoke.rangeEnd()))
+                        .toList();
+        if (remaining.size() == role.permissions().size()) {
+            throw EtcdError.PERMISSION_NOT_GRANTED.exception();
+        }
+        save(new Role(role.name(), remaining), batch);
+    }
+
+    private User existingUser(String name) {
+        return state.user(name).orElseThrow(EtcdError.USER_NOT_FOUND::exception);
+    }
+
+    private Role existingRole(String name) {
+        return state.role(name).orElseThrow(EtcdError.ROLE_NOT_FOUND::exception);
+    }
+
+    private void save(User user, WriteBatch batch) {
+        Map<String, User> users = copyUsers();
+        users.put(user.name(), user);
+        batch.put(
+                Keyspaces.AUTH_USERS,
+                AuthRecordCodec.utf8(user.name()),
+                AuthRecordCodec.encode(user));
+        publish(state.enabled(), users, copyRoles(), batch);
+    }
+
+    private void save(Role role, WriteBatch batch) {
+        Map<String, Role> roles = copyRoles();
+        roles.put(role.name(), role);
+        batch.put(
+                Keyspaces.AUTH_ROLES,
+                AuthRecordCodec.utf8(role.name()),
+                AuthRecordCodec.encode(role));
+        publish(state.enabled(), copyUsers(), roles, batch);
+    }
+
+    private void publish(
+            boolean enabled, Map<String, User> users, Map<String, Role> roles, WriteBatch batch) {
+        long revision = state.revision() + 1;
+        batch.put(
+                Keyspaces.AUTH,
+                REVISION,
+                ByteBuffer.allocate(Long.BYTES).putLong(revision).array());
+        state = new AuthState(enabled, revision, users, roles);
+    }
+
+    private Map<String, User> copyUsers() {
+        Map<String, User> users = new HashMap<>();
+        for (User user : state.users()) users.put(user.name(), user);
+        return users;
+    }
+
+    private Map<String, Role> copyRoles() {
+        return new HashMap<>(state.roles());
+    }
+}

@@ -1,0 +1,63 @@
+package io.quorate.engine.state.lease;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.WriteBatch;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HexFormat;
+
+/**
+ * A lease as etcd keeps it: the id as 8 bytes big-endian, to the wire form of leasepb.Lease: ID 1,
+ * TTL 2, RemainingTTL 3, zero fields left out.
+ */
+public final class LeaseCodec {
+    private LeaseCodec() {}
+
+    static void put(Lease lease, WriteBatch batch) {
+        batch.put(Keyspaces.LEASE, key(lease.id()), encode(lease));
+    }
+
+    static void delete(long id, WriteBatch batch) {
+        batch.delete(Keyspaces.LEASE, key(id));
+    }
+
+    public static byte[] key(long id) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(id).array();
+    }
+
+    public static byte[] encode(Lease lease) {
+        return io.quorate.api.proto.lease.Lease.newBuilder()
+                .setID(lease.id())
+                .setTTL(lease.ttl())
+                .setRemainingTTL(lease.remainingTtl())
+                .build()
+                .toByteArray();
+    }
+
+    /**
+     * @throws StorageException.CorruptionException when it is not the row of this lease
+     */
+    public static Lease decode(byte[] key, byte[] record) {
+        try {
+            var lease = io.quorate.api.proto.lease.Lease.parseFrom(record);
+            boolean matchesKey = lease.getID() != 0 && Arrays.equals(key, key(lease.getID()));
+            if (!matchesKey || !lease.getUnknownFields().isEmpty()) throw malformed(key);
+            return new Lease(lease.getID(), lease.getTTL(), lease.getRemainingTTL());
+        } catch (InvalidProtocolBufferException e) {
+            throw malformed(key);
+        }
+    }
+
+    private static StorageException malformed(byte[] key) {
+        return new StorageException.CorruptionException(
+                "keyspace lease, row "
+                        + HexFormat.of().formatHex(key)
+                        + ": not a leasepb.Lease; restore this member from a snapshot or from its"
+                        + " peers",
+                null);
+    }
+}

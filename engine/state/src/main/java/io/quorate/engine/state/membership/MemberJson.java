@@ -1,0 +1,148 @@
+package io.quorate.engine.state.membership;
+
+import io.quorate.api.common.JsonReader;
+import io.quorate.api.common.JsonWriter;
+import io.quorate.engine.state.model.Member;
+import io.quorate.spi.storage.StorageException;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A member as etcd keeps it: a JSON object with {@code id} (a number, unsigned), {@code peerURLs},
+ * {@code isLearner}, {@code name} and {@code clientURLs}, the last three left out when false or
+ * empty. Writes what Go's encoder writes; reads any JSON object and passes over other fields.
+ */
+public final class MemberJson {
+    private final String text;
+    private final JsonReader json;
+    private boolean promotion;
+
+    private MemberJson(String text) {
+        this.text = text;
+        this.json = new JsonReader(text);
+    }
+
+    public static byte[] write(Member member) {
+        JsonWriter json = JsonWriter.goCompatible();
+        write(member, json);
+        return utf8(json);
+    }
+
+    private static void write(Member member, JsonWriter json) {
+        json.beginObject().name("id").unsigned(member.id());
+        writeStrings("peerURLs", member.peerUrls(), json);
+        if (member.learner()) json.name("isLearner").value(true);
+        if (!member.name().isEmpty()) json.name("name").value(member.name());
+        if (!member.clientUrls().isEmpty()) writeStrings("clientURLs", member.clientUrls(), json);
+        json.endObject();
+    }
+
+    private static void writeStrings(String name, List<String> values, JsonWriter json) {
+        json.name(name).beginArray();
+        values.forEach(json::value);
+        json.endArray();
+    }
+
+    private static byte[] utf8(JsonWriter json) {
+        return json.toString().getBytes(StandardCharsets.UTF_8);
+    }
+
+    /**
+     * @throws StorageException.CorruptionException when it is not such an object
+     */
+    public static Member read(byte[] json) {
+        return new MemberJson(new String(json, StandardCharsets.UTF_8)).parse();
+    }
+
+    private Member parse() {
+        try {
+            return readMember();
+        } catch (IllegalArgumentException e) {
+            throw new StorageException.CorruptionException(
+                    "keyspace members: not a member: "
+                            + text
+                            + "; restore this member from a snapshot or from its peers",
+                    e);
+        }
+    }
+
+    /**
+     * The context of a promotion as etcd writes it: it names the member and says that nothing else
+     * is meant.
+     */
+    public static byte[] writePromotion(long id) {
+        JsonWriter json = JsonWriter.goCompatible().beginObject().name("id").unsigned(id);
+        json.name("peerURLs").nullValue().name("isPromote").value(true);
+        return utf8(json.endObject());
+    }
+
+    /**
+     * Whether the context of a membership change says that it promotes a learner.
+     *
+     * @throws StorageException.CorruptionException when it is not such an object
+     */
+    public static boolean isPromotion(byte[] json) {
+        MemberJson reader = new MemberJson(new String(json, StandardCharsets.UTF_8));
+        reader.parse();
+        return reader.promotion;
+    }
+
+    /** Members as a JSON array. */
+    public static byte[] writeList(List<Member> members) {
+        JsonWriter json = JsonWriter.goCompatible().beginArray();
+        for (Member member : members) write(member, json);
+        return utf8(json.endArray());
+    }
+
+    /**
+     * @throws StorageException.CorruptionException when it is not an array of such objects
+     */
+    public static List<Member> readList(byte[] json) {
+        MemberJson reader = new MemberJson(new String(json, StandardCharsets.UTF_8));
+        List<Member> members = new ArrayList<>();
+        try {
+            for (boolean more = reader.json.beginArray(); more; more = reader.json.moreElements()) {
+                members.add(reader.readMember());
+            }
+        } catch (IllegalArgumentException e) {
+            throw new StorageException.CorruptionException(
+                    "not a list of members: " + reader.text, e);
+        }
+        return members;
+    }
+
+    private Member readMember() {
+        long id = 0;
+        String name = "";
+        List<String> peerUrls = List.of();
+        List<String> clientUrls = List.of();
+        boolean learner = false;
+        for (boolean more = json.beginObject(); more; more = json.moreFields()) {
+            switch (json.name()) {
+                case "id" -> id = Long.parseUnsignedLong(json.literal());
+                case "name" -> name = json.string();
+                case "peerURLs" -> peerUrls = readStrings();
+                case "clientURLs" -> clientUrls = readStrings();
+                case "isLearner" -> learner = Boolean.parseBoolean(json.literal());
+                case "isPromote" -> promotion = Boolean.parseBoolean(json.literal());
+                default -> json.skip();
+            }
+        }
+        return new Member(id, name, peerUrls, clientUrls, learner);
+    }
+
+    /** An array of texts, or null for none. */
+    private List<String> readStrings() {
+        if (json.kind() == JsonReader.Kind.LITERAL) {
+            json.skip();
+            return List.of();
+        }
+        List<String> values = new ArrayList<>();
+        for (boolean more = json.beginArray(); more; more = json.moreElements()) {
+            values.add(json.string());
+        }
+        return values;
+    }
+}

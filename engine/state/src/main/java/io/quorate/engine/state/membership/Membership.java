@@ -1,0 +1,199 @@
+package io.quorate.engine.state.membership;
+
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.RequestValidator;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.state.mvcc.RecordReader;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.state.schema.MetaStore;
+import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.WriteBatch;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * The members of the cluster and the version they agree on. Does not touch the revision of the
+ * keys. Changed by the apply thread, read by any thread.
+ */
+public final class Membership {
+    private static final byte[] REMOVED = MetaStore.key("removed");
+    private static final byte[] CLUSTER_VERSION = MetaStore.key("clusterVersion");
+
+    private volatile Map<Long, Member> members;
+    private volatile Set<Long> removed;
+    private volatile Optional<String> clusterVersion;
+
+    public Membership(ReadView view) {
+        TreeMap<Long, Member> loaded = newMemberMap();
+        try (Cursor cursor = view.cursor(Keyspaces.MEMBERS, null, null, false)) {
+            while (cursor.next()) {
+                Member member = MemberJson.read(cursor.value());
+                loaded.put(member.id(), member);
+            }
+        }
+        members = Collections.unmodifiableMap(loaded);
+        removed = loadRemovedIds(view);
+        clusterVersion =
+                Optional.ofNullable(view.get(Keyspaces.CLUSTER, CLUSTER_VERSION))
+                        .map(bytes -> new String(bytes, StandardCharsets.UTF_8));
+    }
+
+    private Membership(Membership original) {
+        members = original.members;
+        removed = original.removed;
+        clusterVersion = original.clusterVersion;
+    }
+
+    /** See {@link StateMachine#membersAfter}. */
+    public List<Member> membersAfter(List<Command> changes, int maxLearners) {
+        Membership copy = new Membership(this);
+        WriteBatch discarded = new WriteBatch();
+        for (Command change : changes) {
+            try {
+                switch (change) {
+                    case Command.MemberAdd add -> copy.apply(add, maxLearners, discarded);
+                    case Command.MemberRemove remove -> copy.apply(remove, discarded);
+                    case Command.MemberUpdate update -> copy.apply(update, discarded);
+                    case Command.MemberPromote promote -> copy.apply(promote, discarded);
+                    default -> {}
+                }
+            } catch (EtcdException rejected) {
+                // A rejected change has no effect, here as in the apply loop.
+            }
+        }
+        return copy.members();
+    }
+
+    private static Set<Long> loadRemovedIds(ReadView view) {
+        Set<Long> loaded = new HashSet<>();
+        try (Cursor cursor = view.cursor(Keyspaces.MEMBERS_REMOVED, null, null, false)) {
+            while (cursor.next()) {
+                String id = new String(cursor.key(), StandardCharsets.UTF_8);
+                try {
+                    loaded.add(Long.parseUnsignedLong(id, 16));
+                } catch (NumberFormatException e) {
+                    throw RecordReader.malformed(Keyspaces.MEMBERS_REMOVED, id);
+                }
+            }
+        }
+        return Set.copyOf(loaded);
+    }
+
+    public boolean isRemoved(long id) {
+        return removed.contains(id);
+    }
+
+    public List<Member> members() {
+        return List.copyOf(members.values());
+    }
+
+    public Optional<String> clusterVersion() {
+        return clusterVersion;
+    }
+
+    public void apply(Command.MemberAdd add, int maxLearners, WriteBatch batch) {
+        Member member = add.member();
+        // An id that was removed never comes back (RC-10).
+        if (removed.contains(member.id())) throw EtcdError.MEMBER_NOT_FOUND.exception();
+        if (members.containsKey(member.id())) throw EtcdError.MEMBER_EXISTS.exception();
+        requireUniquePeerUrls(member.id(), member.peerUrls());
+        long learners = members.values().stream().filter(Member::learner).count();
+        if (member.learner() && learners >= maxLearners) {
+            throw EtcdError.TOO_MANY_LEARNERS.exception();
+        }
+        save(member, batch);
+    }
+
+    public void apply(Command.MemberRemove remove, WriteBatch batch) {
+        Member member = existing(remove.id());
+        TreeMap<Long, Member> remaining = newMemberMap();
+        remaining.putAll(members);
+        remaining.remove(member.id());
+        // Raft cannot go on without a voter; a check before the proposal may have seen an older
+        // membership than this one.
+        if (!member.learner() && remaining.values().stream().allMatch(Member::learner)) {
+            throw EtcdError.NOT_ENOUGH_STARTED.exception();
+        }
+        Set<Long> tombstones = new HashSet<>(removed);
+        tombstones.add(member.id());
+        batch.delete(Keyspaces.MEMBERS, key(member.id()));
+        batch.put(Keyspaces.MEMBERS_REMOVED, key(member.id()), REMOVED);
+        removed = Set.copyOf(tombstones);
+        members = Collections.unmodifiableMap(remaining);
+    }
+
+    public void apply(Command.MemberUpdate update, WriteBatch batch) {
+        Member old = existing(update.id());
+        requireUniquePeerUrls(old.id(), update.peerUrls());
+        save(
+                new Member(
+                        old.id(), old.name(), update.peerUrls(), old.clientUrls(), old.learner()),
+                batch);
+    }
+
+    public void apply(Command.MemberPromote promote, WriteBatch batch) {
+        Member old = existing(promote.id());
+        if (!old.learner()) throw EtcdError.MEMBER_NOT_LEARNER.exception();
+        save(new Member(old.id(), old.name(), old.peerUrls(), old.clientUrls(), false), batch);
+    }
+
+    private Member existing(long id) {
+        Member member = members.get(id);
+        if (member == null) throw EtcdError.MEMBER_NOT_FOUND.exception();
+        return member;
+    }
+
+    private void requireUniquePeerUrls(long id, List<String> urls) {
+        for (Member other : members.values()) {
+            if (other.id() != id && !Collections.disjoint(other.peerUrls(), urls)) {
+                throw EtcdError.PEER_URL_EXISTS.exception();
+            }
+        }
+    }
+
+    public void apply(Command.MemberAttributes command, WriteBatch batch) {
+        Member old = existing(command.id());
+        save(
+                new Member(
+                        old.id(),
+                        command.name(),
+                        old.peerUrls(),
+                        command.clientUrls(),
+                        old.learner()),
+                batch);
+    }
+
+    public void apply(Command.ClusterVersion command, WriteBatch batch) {
+        RequestValidator.checkVersion(command.version());
+        byte[] version = command.version().getBytes(StandardCharsets.UTF_8);
+        batch.put(Keyspaces.CLUSTER, CLUSTER_VERSION, version);
+        clusterVersion = Optional.of(command.version());
+    }
+
+    private void save(Member member, WriteBatch batch) {
+        TreeMap<Long, Member> changed = newMemberMap();
+        changed.putAll(members);
+        changed.put(member.id(), member);
+        batch.put(Keyspaces.MEMBERS, key(member.id()), MemberJson.write(member));
+        members = Collections.unmodifiableMap(changed);
+    }
+
+    private static TreeMap<Long, Member> newMemberMap() {
+        return new TreeMap<>(Long::compareUnsigned);
+    }
+
+    private static byte[] key(long id) {
+        return MetaStore.key(Long.toHexString(id));
+    }
+}

@@ -1,0 +1,50 @@
+package io.quorate.engine.state.model;
+
+import java.util.Arrays;
+
+/**
+ * A right over keys (SE-95, SE-96).
+ *
+ * @param type {@link #READ}, {@link #WRITE} or {@link #READWRITE}; any other number is kept, and
+ *     allows nothing
+ * @param rangeEnd as in {@link RangeQuery}
+ */
+public record Permission(int type, byte[] key, byte[] rangeEnd) {
+    public static final int READ = 0;
+    public static final int WRITE = 1;
+    public static final int READWRITE = 2;
+
+    public boolean allowsReads() {
+        return type == READ || type == READWRITE;
+    }
+
+    public boolean allowsWrites() {
+        return type == WRITE || type == READWRITE;
+    }
+
+    public boolean hasRange(byte[] otherKey, byte[] otherEnd) {
+        return Arrays.equals(key, otherKey) && Arrays.equals(rangeEnd, otherEnd);
+    }
+
+    /**
+     * Whether the range is one that may be granted: a key, a prefix, or a range that is not empty
+     * (AU-17).
+     */
+    public boolean hasValidRange() {
+        if (key.length == 0) return false;
+        boolean unbounded = rangeEnd.length == 1 && rangeEnd[0] == 0;
+        return rangeEnd.length == 0 || unbounded || Arrays.compareUnsigned(key, rangeEnd) < 0;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof Permission that
+                && type == that.type
+                && hasRange(that.key, that.rangeEnd);
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * (31 * type + Arrays.hashCode(key)) + Arrays.hashCode(rangeEnd);
+    }
+}

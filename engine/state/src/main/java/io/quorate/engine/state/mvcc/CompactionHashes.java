@@ -1,0 +1,34 @@
+package io.quorate.engine.state.mvcc;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The hashes of the last compactions since the process started (SE-67). Filled by the apply thread,
+ * read by any thread.
+ */
+public final class CompactionHashes {
+    private static final int MAX_HASHES = 10;
+
+    private volatile List<KvHash> hashes = List.of();
+
+    /** Oldest first. */
+    public List<KvHash> list() {
+        return hashes;
+    }
+
+    public Optional<KvHash> find(long revision) {
+        return hashes.stream().filter(hash -> hash.hashRevision() == revision).findFirst();
+    }
+
+    void add(KvHash hash) {
+        List<KvHash> updated = new ArrayList<>(hashes);
+        updated.add(hash);
+        updated.sort(Comparator.comparingLong(KvHash::hashRevision));
+        hashes =
+                List.copyOf(
+                        updated.subList(Math.max(0, updated.size() - MAX_HASHES), updated.size()));
+    }
+}

@@ -1,0 +1,272 @@
+package io.quorate.engine.state.mvcc;
+
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.index.IndexEntry;
+import io.quorate.engine.state.index.KeyIndex;
+import io.quorate.engine.state.index.KeyRange;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.schema.KeyValueCodec;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+
+/** Reads of one consistent state. Used by one thread. */
+public final class ReadTxn {
+    private static final byte[] EMPTY = new byte[0];
+
+    private final IndexSnapshot snapshot;
+    private final RecordReader records;
+
+    public ReadTxn(IndexSnapshot snapshot, RecordReader records) {
+        this.snapshot = snapshot;
+        this.records = records;
+    }
+
+    long revision() {
+        return snapshot.revision();
+    }
+
+    /** The version of a key that is current, or null. */
+    public IndexEntry current(byte[] key) {
+        IndexEntry newest = KeyIndex.get(snapshot.root(), key);
+        return newest == null || newest.tombstone() ? null : newest;
+    }
+
+    /** All current keys of a range, in order. */
+    public List<IndexEntry> current(KeyRange range) {
+        return collect(range, snapshot.revision(), Long.MAX_VALUE, false);
+    }
+
+    public KeyValue load(IndexEntry entry) {
+        return load(entry, snapshot.revision());
+    }
+
+    public RangeResult range(RangeQuery query) {
+        long revision = readRevision(query.revision());
+        KeyRange range = KeyRange.of(query.key(), query.rangeEnd());
+        if (query.countOnly()) {
+            return new RangeResult(snapshot.revision(), List.of(), false, count(range, revision));
+        }
+        List<IndexEntry> entries = collect(range, revision, fetchLimit(query), descending(query));
+        long count = isComplete(query, entries) ? entries.size() : count(range, revision);
+        return result(query, revision, entries, count);
+    }
+
+    /**
+     * As {@link #range}, for callers that read the range piece by piece: the count is that of the
+     * keys found, since counting the rest for each piece at a past revision would walk it each
+     * time.
+     */
+    public RangeResult page(RangeQuery query) {
+        long revision = readRevision(query.revision());
+        KeyRange range = KeyRange.of(query.key(), query.rangeEnd());
+        List<IndexEntry> entries = collect(range, revision, fetchLimit(query), descending(query));
+        return result(query, revision, entries, entries.size());
+    }
+
+    private RangeResult result(
+            RangeQuery query, long revision, List<IndexEntry> entries, long count) {
+        if (query.hasRevisionFilters()) entries.removeIf(entry -> !passesFilters(entry, query));
+        boolean more = query.limit() > 0 && entries.size() > query.limit();
+        List<KeyValue> kvs = toKeyValues(entries, query, revision);
+        return new RangeResult(snapshot.revision(), kvs, more, count);
+    }
+
+    /**
+     * The revision to read at (KV-17..KV-19).
+     *
+     * @throws EtcdException for a compacted or future revision
+     */
+    public long readRevision(long requested) {
+        if (requested > snapshot.revision()) throw EtcdError.FUTURE_REVISION.exception();
+        long revision = requested <= 0 ? snapshot.revision() : requested;
+        if (revision < snapshot.compactRevision()) throw EtcdError.COMPACTED.exception();
+        return revision;
+    }
+
+    /**
+     * The check of a range inside a transaction, before anything is done (TX-21). Unlike a plain
+     * range it takes a negative revision literally, as etcd does.
+     */
+    void checkTxnRange(RangeQuery query) {
+        if (query.revision() == 0) return;
+        if (query.revision() > snapshot.revision()) throw EtcdError.FUTURE_REVISION.exception();
+        if (query.revision() < snapshot.compactRevision()) throw EtcdError.COMPACTED.exception();
+    }
+
+    /** Keys of a range that exist at the revision. */
+    long count(KeyRange range, long revision) {
+        if (revision >= snapshot.revision()) return range.count(snapshot.root());
+        long[] count = {0};
+        range.ascend(
+                snapshot.root(),
+                newest -> {
+                    if (newest.visibleAt(revision) != null) count[0]++;
+                    return true;
+                });
+        records.checkNotCompacted(revision);
+        return count[0];
+    }
+
+    /** Whether a compare holds now (TX-09..TX-14). */
+    boolean evaluate(Command.Compare compare) {
+        boolean[] all = {true};
+        boolean[] any = {false};
+        KeyRange.of(compare.key(), compare.rangeEnd())
+                .ascend(
+                        snapshot.root(),
+                        newest -> {
+                            if (newest.tombstone()) return true;
+                            any[0] = true;
+                            all[0] = evaluate(compare, newest);
+                            return all[0];
+                        });
+        return any[0] ? all[0] : evaluateOnMissingKey(compare);
+    }
+
+    private boolean evaluate(Command.Compare compare, IndexEntry entry) {
+        int comparison =
+                switch (compare.target()) {
+                    case VERSION -> Long.compare(entry.version(), compare.number());
+                    case CREATE -> Long.compare(entry.createRevision(), compare.number());
+                    case MOD -> Long.compare(entry.mainRevision, compare.number());
+                    case LEASE -> Long.compare(entry.lease(), compare.number());
+                    case VALUE -> codec(entry).compareValue(compare.value());
+                };
+        return evaluate(compare.relation(), comparison);
+    }
+
+    private static boolean evaluateOnMissingKey(Command.Compare compare) {
+        return switch (compare.target()) {
+            // On the wire a missing value cannot be told from an empty one, so it equals nothing.
+            case VALUE -> false;
+            case VERSION, CREATE, MOD, LEASE ->
+                    evaluate(compare.relation(), Long.compare(0, compare.number()));
+        };
+    }
+
+    private static boolean evaluate(Command.Relation relation, int comparison) {
+        return switch (relation) {
+            case EQUAL -> comparison == 0;
+            case GREATER -> comparison > 0;
+            case LESS -> comparison < 0;
+            case NOT_EQUAL -> comparison != 0;
+        };
+    }
+
+    private KeyValueCodec codec(IndexEntry entry) {
+        return new KeyValueCodec().read(records.read(entry, snapshot.revision()));
+    }
+
+    private List<IndexEntry> collect(
+            KeyRange range, long revision, long limit, boolean descending) {
+        List<IndexEntry> entries = new ArrayList<>();
+        boolean historical = revision < snapshot.revision();
+        KeyIndex.Visitor visitor =
+                newest -> {
+                    IndexEntry visible = newest;
+                    if (historical) visible = newest.visibleAt(revision);
+                    else if (newest.tombstone()) visible = null;
+                    if (visible != null) entries.add(visible);
+                    return entries.size() < limit;
+                };
+        if (descending) range.descend(snapshot.root(), visitor);
+        else range.ascend(snapshot.root(), visitor);
+        if (historical) records.checkNotCompacted(revision);
+        return entries;
+    }
+
+    /** One more than wanted, to know whether there are more; all when they must be looked at. */
+    private static long fetchLimit(RangeQuery query) {
+        boolean inOrder = query.hasDefaultOrder() || descending(query);
+        if (query.limit() <= 0 || query.hasRevisionFilters() || !inOrder) return Long.MAX_VALUE;
+        return query.limit() == Long.MAX_VALUE ? query.limit() : query.limit() + 1;
+    }
+
+    /** Keys in descending order need no sort: the index is walked from its end. */
+    private static boolean descending(RangeQuery query) {
+        return query.sortTarget() == RangeQuery.SortTarget.KEY
+                && query.order() == RangeQuery.Order.DESCEND;
+    }
+
+    private static boolean isComplete(RangeQuery query, List<IndexEntry> entries) {
+        return entries.size() < fetchLimit(query);
+    }
+
+    private static boolean passesFilters(IndexEntry entry, RangeQuery query) {
+        return within(entry.mainRevision, query.minModRevision(), query.maxModRevision())
+                && within(
+                        entry.createRevision(),
+                        query.minCreateRevision(),
+                        query.maxCreateRevision());
+    }
+
+    private static boolean within(long revision, long min, long max) {
+        return (max == 0 || revision <= max) && (min == 0 || revision >= min);
+    }
+
+    /** Sorts, cuts to the limit, and reads only the rows that are left. */
+    private List<KeyValue> toKeyValues(List<IndexEntry> entries, RangeQuery query, long revision) {
+        if (query.sortTarget() == RangeQuery.SortTarget.VALUE) {
+            return toKeyValuesSortedByValue(entries, query, revision);
+        }
+        Comparator<IndexEntry> order = comparator(query);
+        if (order != null) entries.sort(order);
+        int size = applyLimit(entries.size(), query.limit());
+        List<KeyValue> kvs = new ArrayList<>(size);
+        for (int i = 0; i < size; i++) {
+            IndexEntry entry = entries.get(i);
+            kvs.add(query.keysOnly() ? withoutValue(entry) : load(entry, revision));
+        }
+        return kvs;
+    }
+
+    private List<KeyValue> toKeyValuesSortedByValue(
+            List<IndexEntry> entries, RangeQuery query, long revision) {
+        List<KeyValue> kvs = new ArrayList<>(entries.size());
+        for (IndexEntry entry : entries) kvs.add(load(entry, revision));
+        Comparator<KeyValue> ascending = (a, b) -> Arrays.compareUnsigned(a.value(), b.value());
+        kvs.sort(query.order() == RangeQuery.Order.DESCEND ? ascending.reversed() : ascending);
+        kvs = kvs.subList(0, applyLimit(kvs.size(), query.limit()));
+        if (query.keysOnly()) kvs.replaceAll(ReadTxn::withoutValue);
+        return kvs;
+    }
+
+    private static int applyLimit(int size, long limit) {
+        return limit > 0 && limit < size ? (int) limit : size;
+    }
+
+    /** Null when they stand as wanted. Equal ones keep the order of their keys (KV-15). */
+    private static Comparator<IndexEntry> comparator(RangeQuery query) {
+        Comparator<IndexEntry> ascending =
+                switch (query.sortTarget()) {
+                    case KEY, VALUE -> null;
+                    case VERSION -> Comparator.comparingLong(IndexEntry::version);
+                    case CREATE -> Comparator.comparingLong(IndexEntry::createRevision);
+                    case MOD -> Comparator.comparingLong(entry -> entry.mainRevision);
+                };
+        boolean reversed = ascending != null && query.order() == RangeQuery.Order.DESCEND;
+        return reversed ? ascending.reversed() : ascending;
+    }
+
+    private KeyValue load(IndexEntry entry, long revision) {
+        return KeyValueCodec.decode(entry, records.read(entry, revision));
+    }
+
+    /** From the index alone, and without the lease, which etcd does not keep there (KV-13). */
+    private static KeyValue withoutValue(IndexEntry entry) {
+        return new KeyValue(
+                entry.key, entry.createRevision(), entry.mainRevision, entry.version(), EMPTY, 0);
+    }
+
+    private static KeyValue withoutValue(KeyValue kv) {
+        return new KeyValue(
+                kv.key(), kv.createRevision(), kv.modRevision(), kv.version(), EMPTY, kv.lease());
+    }
+}

@@ -1,0 +1,265 @@
+package io.quorate.engine.state.schema;
+
+import io.quorate.engine.state.index.IndexEntry;
+import io.quorate.engine.state.model.KeyValue;
+import io.quorate.spi.storage.StorageException;
+
+import java.util.Arrays;
+
+/**
+ * Rows in the wire form of mvccpb.KeyValue: key 1, create_revision 2, mod_revision 3, version 4,
+ * value 5, lease 6, zero fields left out, fields ascending; byte for byte what protobuf writes.
+ *
+ * <p>An instance reads one row at a time and keeps where its fields stand, so that callers copy
+ * only what they want. Used by one thread.
+ */
+public final class KeyValueCodec {
+    private static final byte[] EMPTY = new byte[0];
+
+    private static final int KEY = 1 << 3 | 2;
+    private static final int CREATE_REVISION = 2 << 3;
+    private static final int MOD_REVISION = 3 << 3;
+    private static final int VERSION = 4 << 3;
+    private static final int VALUE = 5 << 3 | 2;
+    private static final int LEASE = 6 << 3;
+
+    /** Most bytes of a tag and a number, or a length, behind it. */
+    private static final int MAX_FIELD_HEADER_BYTES = 20;
+
+    private byte[] record;
+    private int end;
+    private int offset;
+    private int keyFrom;
+    private int keyTo;
+    private int valueFrom;
+    private int valueTo;
+    private long createRevision;
+    private long modRevision;
+    private long version;
+    private long lease;
+
+    public static byte[] encode(
+            byte[] key,
+            long createRevision,
+            long modRevision,
+            long version,
+            byte[] value,
+            long lease) {
+        int size =
+                bytesSize(key)
+                        + numberSize(createRevision)
+                        + numberSize(modRevision)
+                        + numberSize(version)
+                        + bytesSize(value)
+                        + numberSize(lease);
+        byte[] record = new byte[size];
+        int offset = putBytes(record, 0, KEY, key);
+        offset = putNumber(record, offset, CREATE_REVISION, createRevision);
+        offset = putNumber(record, offset, MOD_REVISION, modRevision);
+        offset = putNumber(record, offset, VERSION, version);
+        offset = putBytes(record, offset, VALUE, value);
+        putNumber(record, offset, LEASE, lease);
+        return record;
+    }
+
+    /** The record of a tombstone: the key alone. */
+    public static byte[] tombstone(byte[] key) {
+        return encode(key, 0, 0, 0, EMPTY, 0);
+    }
+
+    public static KeyValue decode(byte[] record) {
+        return new KeyValueCodec().read(record).keyValue();
+    }
+
+    /** As {@link #decode(byte[])}, with the key of the index instead of a copy. */
+    public static KeyValue decode(IndexEntry entry, byte[] record) {
+        KeyValueCodec codec = new KeyValueCodec().read(record);
+        return new KeyValue(
+                entry.key,
+                entry.createRevision(),
+                entry.mainRevision,
+                entry.version(),
+                codec.value(),
+                codec.lease);
+    }
+
+    /**
+     * Finds the fields of a row; fields that we do not know are passed over.
+     *
+     * @throws StorageException.CorruptionException when it is not a KeyValue
+     */
+    public KeyValueCodec read(byte[] bytes) {
+        reset(bytes, bytes.length);
+        readFields();
+        return this;
+    }
+
+    /**
+     * Finds the fields beside the value, from what a row begins and ends with.
+     *
+     * @param prefix changed by this
+     * @param suffix the bytes up to the end of the row
+     * @param length of the whole row
+     * @return false when it takes the whole row
+     * @throws StorageException.CorruptionException when it is not a KeyValue
+     */
+    public boolean readPrefixAndSuffix(byte[] prefix, byte[] suffix, int length) {
+        reset(prefix, length);
+        if (length <= prefix.length) {
+            readFields();
+            return true;
+        }
+        while (offset <= prefix.length - MAX_FIELD_HEADER_BYTES) {
+            readField((int) readVarint());
+            if (valueTo > prefix.length - MAX_FIELD_HEADER_BYTES) return readAfterValue(suffix);
+        }
+        return false;
+    }
+
+    /** Reads what follows the value, at the place of the value. */
+    private boolean readAfterValue(byte[] suffix) {
+        int trailingBytes = end - valueTo;
+        if (trailingBytes > suffix.length || trailingBytes > record.length - valueFrom) {
+            return false;
+        }
+        System.arraycopy(suffix, suffix.length - trailingBytes, record, valueFrom, trailingBytes);
+        offset = valueTo = valueFrom;
+        end = valueFrom + trailingBytes;
+        readFields();
+        return true;
+    }
+
+    private void reset(byte[] bytes, int length) {
+        record = bytes;
+        end = length;
+        offset = keyFrom = keyTo = valueFrom = valueTo = 0;
+        createRevision = modRevision = version = lease = 0;
+    }
+
+    private void readFields() {
+        try {
+            while (offset < end) readField((int) readVarint());
+        } catch (ArrayIndexOutOfBoundsException e) {
+            throw malformed();
+        }
+        if (offset > end) throw malformed();
+    }
+
+    private void readField(int tag) {
+        switch (tag) {
+            case KEY -> {
+                keyTo = skipBytes();
+                keyFrom = offset;
+                offset = keyTo;
+            }
+            case VALUE -> {
+                valueTo = skipBytes();
+                valueFrom = offset;
+                offset = valueTo;
+            }
+            case CREATE_REVISION -> createRevision = readVarint();
+            case MOD_REVISION -> modRevision = readVarint();
+            case VERSION -> version = readVarint();
+            case LEASE -> lease = readVarint();
+            default -> skipUnknown(tag & 7);
+        }
+    }
+
+    private void skipUnknown(int wireType) {
+        switch (wireType) {
+            case 0 -> readVarint();
+            case 1 -> offset += 8;
+            case 2 -> offset = skipBytes();
+            case 5 -> offset += 4;
+            default -> throw malformed();
+        }
+        if (offset > end) throw malformed();
+    }
+
+    /** Reads a length; leaves {@code at} on the first byte and answers the place after the last. */
+    private int skipBytes() {
+        long length = readVarint();
+        if (length < 0 || length > end - offset) throw malformed();
+        return offset + (int) length;
+    }
+
+    private long readVarint() {
+        long number = 0;
+        for (int shift = 0; shift < 64; shift += 7) {
+            byte next = record[offset++];
+            number |= (long) (next & 0x7f) << shift;
+            if (next >= 0) return number;
+        }
+        throw malformed();
+    }
+
+    private static StorageException malformed() {
+        return new StorageException.CorruptionException(
+                "keyspace key: a row is not an mvccpb.KeyValue; restore this member from a snapshot"
+                        + " or from its peers",
+                null);
+    }
+
+    public long createRevision() {
+        return createRevision;
+    }
+
+    public long version() {
+        return version;
+    }
+
+    public long lease() {
+        return lease;
+    }
+
+    public byte[] key() {
+        return Arrays.copyOfRange(record, keyFrom, keyTo);
+    }
+
+    byte[] value() {
+        return valueFrom == valueTo ? EMPTY : Arrays.copyOfRange(record, valueFrom, valueTo);
+    }
+
+    public int compareValue(byte[] other) {
+        return Arrays.compareUnsigned(record, valueFrom, valueTo, other, 0, other.length);
+    }
+
+    private KeyValue keyValue() {
+        return new KeyValue(key(), createRevision, modRevision, version, value(), lease);
+    }
+
+    private static int bytesSize(byte[] bytes) {
+        return bytes.length == 0 ? 0 : 1 + varintSize(bytes.length) + bytes.length;
+    }
+
+    private static int numberSize(long number) {
+        return number == 0 ? 0 : 1 + varintSize(number);
+    }
+
+    private static int varintSize(long number) {
+        return (70 - Long.numberOfLeadingZeros(number | 1)) / 7;
+    }
+
+    private static int putBytes(byte[] record, int offset, int tag, byte[] bytes) {
+        if (bytes.length == 0) return offset;
+        record[offset] = (byte) tag;
+        int start = putVarint(record, offset + 1, bytes.length);
+        System.arraycopy(bytes, 0, record, start, bytes.length);
+        return start + bytes.length;
+    }
+
+    private static int putNumber(byte[] record, int offset, int tag, long number) {
+        if (number == 0) return offset;
+        record[offset] = (byte) tag;
+        return putVarint(record, offset + 1, number);
+    }
+
+    private static int putVarint(byte[] record, int offset, long number) {
+        while ((number & ~0x7fL) != 0) {
+            record[offset++] = (byte) (number | 0x80);
+            number >>>= 7;
+        }
+        record[offset++] = (byte) number;
+        return offset;
+    }
+}

@@ -1,0 +1,57 @@
+package io.quorate.engine.state.schema;
+
+import io.quorate.engine.state.index.IndexEntry;
+import io.quorate.spi.storage.StorageException;
+
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+import java.util.HexFormat;
+
+/**
+ * The key of a row (DD-06): main revision as 8 bytes big-endian, {@code _}, sub revision as 8 bytes
+ * big-endian, and {@code t} when the row is a tombstone. Rows sort by (main, sub) (SE-07).
+ */
+public final class RevisionKey {
+    static final int LENGTH = 17;
+
+    private static final VarHandle LONG =
+            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+
+    private RevisionKey() {}
+
+    public static byte[] of(long main, long sub, boolean tombstone) {
+        byte[] key = new byte[tombstone ? LENGTH + 1 : LENGTH];
+        LONG.set(key, 0, main);
+        key[8] = '_';
+        LONG.set(key, 9, sub);
+        if (tombstone) key[LENGTH] = 't';
+        return key;
+    }
+
+    public static byte[] of(IndexEntry entry) {
+        return of(entry.mainRevision, entry.subRevision(), entry.tombstone());
+    }
+
+    public static long mainRevision(byte[] key) {
+        boolean validLength =
+                key.length == LENGTH || (key.length == LENGTH + 1 && key[LENGTH] == 't');
+        if (!validLength || key[8] != '_' || (long) LONG.get(key, 0) < 0) {
+            throw new StorageException.CorruptionException(
+                    "keyspace key, row "
+                            + HexFormat.of().formatHex(key)
+                            + ": not a revision; restore this member from a snapshot or from its"
+                            + " peers",
+                    null);
+        }
+        return (long) LONG.get(key, 0);
+    }
+
+    public static long subRevision(byte[] key) {
+        return (long) LONG.get(key, 9);
+    }
+
+    public static boolean isTombstone(byte[] key) {
+        return key.length > LENGTH;
+    }
+}

@@ -1,0 +1,378 @@
+package io.quorate.engine.state;
+
+import io.quorate.engine.state.command.AuthCommand;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.lease.Lease;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.mvcc.KvHash;
+import io.quorate.engine.state.schema.KeyValueCodec;
+import io.quorate.engine.state.schema.RevisionKey;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+
+/**
+ * What the state machine must answer, in the plainest way: one list of all rows, looked through
+ * from its start for everything. Compaction is done at once.
+ */
+final class ReferenceModel {
+    private List<StoredRecord> records = new ArrayList<>();
+
+    /** TTL and checkpointed rest by id. */
+    private final TreeMap<Long, Lease> leases = new TreeMap<>();
+
+    private final TreeMap<Long, KvHash> compactionHashes = new TreeMap<>();
+
+    private long revision = 1;
+    private long compactRevision = -1;
+    private int sub;
+
+    private record StoredRecord(
+            byte[] key,
+            long main,
+            int sub,
+            boolean tombstone,
+            long created,
+            long version,
+            byte[] value,
+            long lease) {
+        KeyValue kv() {
+            return new KeyValue(key, created, main, version, value, lease);
+        }
+    }
+
+    long revision() {
+        return revision;
+    }
+
+    long compactRevision() {
+        return compactRevision;
+    }
+
+    int recordCount() {
+        return records.size();
+    }
+
+    Result apply(Command command) {
+        sub = 0;
+        Result result =
+                switch (command) {
+                    case Command.Put put -> {
+                        checkPut(put, List.of());
+                        yield put(put);
+                    }
+                    case Command.DeleteRange delete -> delete(delete);
+                    case Command.Txn txn -> txn(txn);
+                    case Command.Compact compact -> compact(compact.revision());
+                    case Command.LeaseGrant grant -> grant(grant);
+                    case Command.LeaseRevoke revoke -> revoke(revoke.id());
+                    case Command.LeaseCheckpoint checkpoint -> checkpoint(checkpoint);
+                    case Command.MemberAdd ignored -> throw new AssertionError();
+                    case Command.MemberRemove ignored -> throw new AssertionError();
+                    case Command.MemberUpdate ignored -> throw new AssertionError();
+                    case Command.MemberPromote ignored -> throw new AssertionError();
+                    case Command.MemberAttributes ignored -> throw new AssertionError();
+                    case Command.ClusterVersion ignored -> throw new AssertionError();
+                    case Command.RaiseAlarm ignored -> throw new AssertionError();
+                    case Command.ClearAlarm ignored -> throw new AssertionError();
+                    case Command.Downgrade ignored -> throw new AssertionError();
+                    case Command.V2Write ignored -> throw new AssertionError();
+                    case AuthCommand ignored -> throw new AssertionError();
+                };
+        revision = currentRevision();
+        sub = 0;
+        return result;
+    }
+
+    private long currentRevision() {
+        return sub == 0 ? revision : revision + 1;
+    }
+
+    private TreeMap<byte[], StoredRecord> visible(byte[] key, byte[] end, long atRevision) {
+        TreeMap<byte[], StoredRecord> visible = new TreeMap<>(Arrays::compareUnsigned);
+        for (StoredRecord entry : records) {
+            if (entry.main > atRevision || !inRange(entry.key, key, end)) continue;
+            if (entry.tombstone) visible.remove(entry.key);
+            else visible.put(entry.key, entry);
+        }
+        return visible;
+    }
+
+    private static boolean inRange(byte[] key, byte[] from, byte[] end) {
+        if (end.length == 0) return Arrays.equals(key, from);
+        boolean unbounded = end.length == 1 && end[0] == 0;
+        return Arrays.compareUnsigned(key, from) >= 0
+                && (unbounded || Arrays.compareUnsigned(key, end) < 0);
+    }
+
+    RangeResult range(RangeQuery query) {
+        if (query.revision() > currentRevision()) throw EtcdError.FUTURE_REVISION.exception();
+        long atRevision = query.revision() <= 0 ? currentRevision() : query.revision();
+        if (atRevision < compactRevision) throw EtcdError.COMPACTED.exception();
+        Collection<StoredRecord> found =
+                visible(query.key(), query.rangeEnd(), atRevision).values();
+        long count = found.size();
+        if (query.countOnly()) return new RangeResult(currentRevision(), List.of(), false, count);
+        List<KeyValue> kvs = new ArrayList<>(found.stream().map(StoredRecord::kv).toList());
+        if (limitsBeforeSort(query)) kvs = kvs.subList(0, (int) Math.min(count, query.limit() + 1));
+        kvs.removeIf(kv -> !passes(kv, query));
+        kvs.sort(comparator(query));
+        boolean more = query.limit() > 0 && kvs.size() > query.limit();
+        if (more) kvs = kvs.subList(0, (int) query.limit());
+        if (query.keysOnly()) kvs = kvs.stream().map(kv -> withoutValue(kv, query)).toList();
+        return new RangeResult(currentRevision(), kvs, more, count);
+    }
+
+    private static boolean limitsBeforeSort(RangeQuery query) {
+        return query.limit() > 0 && query.hasDefaultOrder() && !query.hasRevisionFilters();
+    }
+
+    private static boolean passes(KeyValue kv, RangeQuery query) {
+        if (query.maxModRevision() != 0 && kv.modRevision() > query.maxModRevision()) return false;
+        if (query.minModRevision() != 0 && kv.modRevision() < query.minModRevision()) return false;
+        if (query.maxCreateRevision() != 0 && kv.createRevision() > query.maxCreateRevision()) {
+            return false;
+        }
+        return query.minCreateRevision() == 0 || kv.createRevision() >= query.minCreateRevision();
+    }
+
+    private static Comparator<KeyValue> comparator(RangeQuery query) {
+        Comparator<KeyValue> comparator =
+                switch (query.sortTarget()) {
+                    case KEY -> (a, b) -> Arrays.compareUnsigned(a.key(), b.key());
+                    case VERSION -> Comparator.comparingLong(KeyValue::version);
+                    case CREATE -> Comparator.comparingLong(KeyValue::createRevision);
+                    case MOD -> Comparator.comparingLong(KeyValue::modRevision);
+                    case VALUE -> (a, b) -> Arrays.compareUnsigned(a.value(), b.value());
+                };
+        return query.order() == RangeQuery.Order.DESCEND ? comparator.reversed() : comparator;
+    }
+
+    private static KeyValue withoutValue(KeyValue kv, RangeQuery query) {
+        return new KeyValue(
+                kv.key(),
+                kv.createRevision(),
+                kv.modRevision(),
+                kv.version(),
+                new byte[0],
+                query.sortTarget() == RangeQuery.SortTarget.VALUE ? kv.lease() : 0);
+    }
+
+    private Result grant(Command.LeaseGrant grant) {
+        if (grant.id() == 0) throw EtcdError.LEASE_NOT_FOUND.exception();
+        if (grant.ttl() > 9_000_000_000L) throw EtcdError.LEASE_TTL_TOO_LARGE.exception();
+        if (leases.containsKey(grant.id())) throw EtcdError.LEASE_EXISTS.exception();
+        leases.put(grant.id(), new Lease(grant.id(), grant.ttl(), 0));
+        return new Result.LeaseGrant(revision, grant.id(), grant.ttl());
+    }
+
+    private Result revoke(long id) {
+        if (leases.remove(id) == null) throw EtcdError.LEASE_NOT_FOUND.exception();
+        for (byte[] key : keys(id)) delete(new Command.DeleteRange(key, new byte[0], false));
+        return new Result.Done(currentRevision());
+    }
+
+    private Result checkpoint(Command.LeaseCheckpoint command) {
+        for (Command.Checkpoint checkpoint : command.checkpoints()) {
+            leases.computeIfPresent(
+                    checkpoint.id(),
+                    (id, lease) -> new Lease(id, lease.ttl(), checkpoint.remainingTtl()));
+        }
+        return new Result.Done(revision);
+    }
+
+    List<Lease> leases() {
+        return List.copyOf(leases.values());
+    }
+
+    List<byte[]> keys(long id) {
+        return visible(new byte[] {0}, new byte[] {0}, currentRevision()).values().stream()
+                .filter(entry -> entry.lease == id)
+                .map(StoredRecord::key)
+                .toList();
+    }
+
+    private void checkPut(Command.Put put, List<Command.DeleteRange> deletes) {
+        if (put.lease() != 0 && !leases.containsKey(put.lease())) {
+            throw EtcdError.LEASE_NOT_FOUND.exception();
+        }
+        if (!put.ignoreValue() && !put.ignoreLease()) return;
+        boolean exists = visible(put.key(), new byte[0], currentRevision()).size() == 1;
+        for (Command.DeleteRange delete : deletes) {
+            if (inRange(put.key(), delete.key(), delete.rangeEnd())) exists = false;
+        }
+        if (!exists) throw EtcdError.KEY_NOT_FOUND.exception();
+    }
+
+    private Result.Put put(Command.Put put) {
+        StoredRecord old = visible(put.key(), new byte[0], currentRevision()).get(put.key());
+        byte[] value = put.ignoreValue() ? old.value : put.value();
+        long main = revision + 1;
+        long created = old == null ? main : old.created;
+        long version = old == null ? 1 : old.version + 1;
+        long lease = put.ignoreLease() ? old.lease : put.lease();
+        records.add(
+                new StoredRecord(put.key(), main, sub++, false, created, version, value, lease));
+        return new Result.Put(currentRevision(), put.prevKv() && old != null ? old.kv() : null);
+    }
+
+    private Result.DeleteRange delete(Command.DeleteRange delete) {
+        List<StoredRecord> deleted =
+                List.copyOf(visible(delete.key(), delete.rangeEnd(), currentRevision()).values());
+        for (StoredRecord entry : deleted) {
+            records.add(
+                    new StoredRecord(entry.key, revision + 1, sub++, true, 0, 0, new byte[0], 0));
+        }
+        List<KeyValue> previous =
+                delete.prevKv() ? deleted.stream().map(StoredRecord::kv).toList() : List.of();
+        return new Result.DeleteRange(currentRevision(), deleted.size(), previous);
+    }
+
+    private Result.Txn txn(Command.Txn txn) {
+        List<Boolean> path = new ArrayList<>();
+        choose(txn, path);
+        check(txn, new ArrayList<>(path), new ArrayList<>());
+        Result.Txn result = run(txn, path);
+        return new Result.Txn(currentRevision(), result.succeeded(), result.results());
+    }
+
+    private void choose(Command.Txn txn, List<Boolean> path) {
+        boolean success = txn.compares().stream().allMatch(this::evaluate);
+        path.add(success);
+        for (Command.Op op : success ? txn.success() : txn.failure()) {
+            if (op instanceof Command.TxnOp(var inner)) choose(inner, path);
+        }
+    }
+
+    private void check(Command.Txn txn, List<Boolean> path, List<Command.DeleteRange> deletes) {
+        for (Command.Op op : path.removeFirst() ? txn.success() : txn.failure()) {
+            switch (op) {
+                case Command.RangeOp(var query) -> {
+                    if (query.revision() == 0) continue;
+                    if (query.revision() > revision) throw EtcdError.FUTURE_REVISION.exception();
+                    if (query.revision() < compactRevision) throw EtcdError.COMPACTED.exception();
+                }
+                case Command.PutOp(var put) -> checkPut(put, deletes);
+                case Command.DeleteRangeOp(var delete) -> deletes.add(delete);
+                case Command.TxnOp(var inner) -> check(inner, path, deletes);
+                case Command.EmptyOp() -> throw new AssertionError();
+            }
+        }
+    }
+
+    private Result.Txn run(Command.Txn txn, List<Boolean> path) {
+        boolean success = path.removeFirst();
+        List<Result.OpResult> results = new ArrayList<>();
+        for (Command.Op op : success ? txn.success() : txn.failure()) {
+            results.add(
+                    switch (op) {
+                        case Command.RangeOp(var query) -> new Result.RangeOpResult(range(query));
+                        case Command.PutOp(var put) -> new Result.PutOpResult(put(put));
+                        case Command.DeleteRangeOp(var delete) ->
+                                new Result.DeleteRangeOpResult(delete(delete));
+                        case Command.TxnOp(var inner) -> new Result.TxnOpResult(run(inner, path));
+                        case Command.EmptyOp() -> throw new AssertionError();
+                    });
+        }
+        return new Result.Txn(0, success, results);
+    }
+
+    private boolean evaluate(Command.Compare compare) {
+        Collection<StoredRecord> found =
+                visible(compare.key(), compare.rangeEnd(), revision).values();
+        if (found.isEmpty()) {
+            return compare.target() != Command.Target.VALUE
+                    && evaluate(compare, new StoredRecord(null, 0, 0, true, 0, 0, null, 0));
+        }
+        return found.stream().allMatch(entry -> evaluate(compare, entry));
+    }
+
+    private static boolean evaluate(Command.Compare compare, StoredRecord entry) {
+        int comparison =
+                switch (compare.target()) {
+                    case VERSION -> Long.compare(entry.version, compare.number());
+                    case CREATE -> Long.compare(entry.created, compare.number());
+                    case MOD -> Long.compare(entry.main, compare.number());
+                    case LEASE -> Long.compare(entry.lease, compare.number());
+                    case VALUE -> Arrays.compareUnsigned(entry.value, compare.value());
+                };
+        return switch (compare.relation()) {
+            case EQUAL -> comparison == 0;
+            case NOT_EQUAL -> comparison != 0;
+            case GREATER -> comparison > 0;
+            case LESS -> comparison < 0;
+        };
+    }
+
+    private Result.Compact compact(long atRevision) {
+        if (atRevision <= compactRevision) throw EtcdError.COMPACTED.exception();
+        if (atRevision > revision) throw EtcdError.FUTURE_REVISION.exception();
+        Set<StoredRecord> newest = newest(atRevision);
+        newest.removeIf(entry -> entry.tombstone && entry.main < atRevision);
+        compactionHashes.put(atRevision, hash(atRevision, newest));
+        compactRevision = atRevision;
+        records.removeIf(entry -> entry.main <= atRevision && !newest.contains(entry));
+        return new Result.Compact(revision);
+    }
+
+    /** The newest row of each key at or before a revision. */
+    private Set<StoredRecord> newest(long atRevision) {
+        TreeMap<byte[], StoredRecord> newest = new TreeMap<>(Arrays::compareUnsigned);
+        for (StoredRecord entry : records) {
+            if (entry.main <= atRevision) newest.put(entry.key, entry);
+        }
+        return new HashSet<>(newest.values());
+    }
+
+    KvHash hash(long requestedRevision) {
+        if (requestedRevision > revision) throw EtcdError.FUTURE_REVISION.exception();
+        if (requestedRevision > 0 && requestedRevision < compactRevision) {
+            throw EtcdError.COMPACTED.exception();
+        }
+        long atRevision = requestedRevision == 0 ? revision : requestedRevision;
+        Set<StoredRecord> keep = newest(atRevision);
+        keep.removeIf(entry -> entry.tombstone);
+        return hash(atRevision, keep);
+    }
+
+    /** The one that was taken when this revision was compacted to. */
+    KvHash compactionHash(long atRevision) {
+        KvHash cached = compactionHashes.get(atRevision);
+        return new KvHash(cached.hash(), cached.compactRevision(), atRevision, revision);
+    }
+
+    private KvHash hash(long atRevision, Set<StoredRecord> keep) {
+        ByteArrayOutputStream hashed = new ByteArrayOutputStream();
+        hashed.writeBytes("key".getBytes(StandardCharsets.UTF_8));
+        for (StoredRecord entry : records) {
+            if (entry.main > atRevision) continue;
+            if (entry.main <= compactRevision && !keep.isEmpty() && !keep.contains(entry)) continue;
+            if (entry.main == compactRevision && entry.tombstone) continue;
+            hashed.writeBytes(RevisionKey.of(entry.main, entry.sub, entry.tombstone));
+            hashed.writeBytes(
+                    KeyValueCodec.encode(
+                            entry.key,
+                            entry.created,
+                            entry.tombstone ? 0 : entry.main,
+                            entry.version,
+                            entry.value,
+                            entry.lease));
+        }
+        CRC32C crc = new CRC32C();
+        crc.update(hashed.toByteArray());
+        return new KvHash((int) crc.getValue(), compactRevision, atRevision, revision);
+    }
+}

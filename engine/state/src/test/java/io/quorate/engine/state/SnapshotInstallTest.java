@@ -1,0 +1,267 @@
+package io.quorate.engine.state;
+
+import static io.quorate.engine.state.Requests.bytes;
+import static io.quorate.engine.state.Requests.op;
+import static io.quorate.engine.state.Requests.put;
+import static io.quorate.engine.state.Requests.range;
+import static io.quorate.engine.state.Requests.text;
+import static io.quorate.engine.state.Requests.txn;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.schema.KeyValueCodec;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.state.watch.WatchEvent;
+import io.quorate.engine.state.watch.WatchMessage;
+import io.quorate.engine.state.watch.WatchQuery;
+import io.quorate.engine.state.watch.WatchStream;
+import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StateStore.Durability;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * A state that another one takes the place of, again and again, under reads and watches. Each
+ * command puts the same value, its own number, to ten keys.
+ */
+@Timeout(120)
+class SnapshotInstallTest {
+    private static final long SEED = Long.getLong("seed", System.nanoTime());
+    private static final int ROUNDS = Integer.getInteger("quorate.state.replacements", 40);
+    private static final int KEYS = 10;
+
+    /** Nothing committed stays in the heap, so that readers need the store all the time. */
+    private static final StateOptions NO_CACHE = new StateOptions(0, 0);
+
+    @TempDir private Path directory;
+
+    private volatile boolean finished;
+
+    @ParameterizedTest
+    @EnumSource(names = {"MEMORY", "FILE"})
+    @Tag("T6")
+    void readsAndWatchesStayConsistentAcrossInstalls(TestBackend backend) throws Exception {
+        System.out.println("replay with -Dseed=" + SEED);
+        try (ExecutorService threads = Executors.newCachedThreadPool();
+                StateStore leaderStore = backend.open(subdirectory("ahead"), Runnable::run);
+                StateStore followerStore = backend.open(subdirectory("behind"), threads);
+                StateMachine leader = StateMachine.open(leaderStore, NO_CACHE);
+                StateMachine follower =
+                        StateMachine.open(followerStore, NO_CACHE, task -> threads.execute(task))) {
+            Semaphore available = new Semaphore(0);
+            try (WatchStream stream = follower.watches().streamCount(available::release)) {
+                List<Future<?>> tasks = new ArrayList<>();
+                for (int i = 0; i < 2; i++) {
+                    Random random = new Random(SEED + i);
+                    tasks.add(threads.submit((Callable<Void>) () -> read(follower, random)));
+                }
+                tasks.add(threads.submit((Callable<Void>) () -> watch(stream, available)));
+                try {
+                    write(leader, follower, leaderStore, new Random(SEED));
+                } finally {
+                    finished = true;
+                    available.release();
+                }
+                for (Future<?> task : tasks) task.get(1, TimeUnit.MINUTES);
+            }
+            assertEquals(leader.hashKv(0), follower.hashKv(0));
+            assertEquals(leader.leases(), follower.leases());
+        }
+    }
+
+    private Path subdirectory(String name) throws IOException {
+        return Files.createDirectories(directory.resolve(name));
+    }
+
+    private static void write(
+            StateMachine leader, StateMachine follower, StateStore leaderStore, Random random) {
+        long index = 0;
+        for (int round = 0; round < ROUNDS; round++) {
+            long lastSharedIndex = index + 1 + random.nextInt(20);
+            while (index < lastSharedIndex) {
+                Command command = command(++index, leader, random);
+                LogPosition position = new LogPosition(index, 1);
+                leader.apply(command, position);
+                follower.apply(command, position);
+                if (random.nextInt(3) == 0) follower.commit(Durability.LAZY).join();
+                compactSteps(follower, random);
+            }
+            // The one behind misses some, and may have changes that it did not commit.
+            long lastMissedIndex = index + 1 + random.nextInt(30);
+            while (index < lastMissedIndex) {
+                leader.apply(command(++index, leader, random), new LogPosition(index, 1));
+                compactSteps(leader, random);
+            }
+            leader.commit(Durability.LAZY).join();
+            installSnapshot(leaderStore, follower);
+            assertEquals(leader.applied(), follower.applied());
+            assertEquals(leader.revision(), follower.revision());
+        }
+    }
+
+    private static void compactSteps(StateMachine state, Random random) {
+        if (state.isCompactionPending() && random.nextBoolean()) {
+            state.compactStep(1 + random.nextInt(30));
+            state.commit(Durability.LAZY).join();
+        }
+    }
+
+    private static Command command(long index, StateMachine state, Random random) {
+        if (random.nextInt(15) == 0) {
+            long to = state.revision() - random.nextInt(20);
+            if (to > state.compactRevision() && to > 0) return Requests.compact(to);
+        }
+        if (random.nextInt(15) == 0) return new Command.LeaseGrant(index, 1000);
+        List<Command.Op> puts = new ArrayList<>();
+        // The number of the revision that this command makes.
+        String value = String.valueOf(state.revision() + 1);
+        for (int i = 0; i < KEYS; i++) puts.add(op(put("k" + i, value)));
+        return txn(List.of(), puts, List.of());
+    }
+
+    private static void installSnapshot(StateStore from, StateMachine to) {
+        try (ReadView view = from.view()) {
+            SnapshotInstaller installer = to.beginInstall(view.applied());
+            for (var keyspace : Keyspaces.ALL) {
+                try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
+                    while (cursor.next()) installer.put(keyspace, cursor.key(), cursor.value());
+                }
+            }
+            to.installSnapshot(installer);
+        }
+    }
+
+    private Void read(StateMachine state, Random random) {
+        long last = 0;
+        while (!finished) {
+            long currentRevision = state.revision();
+            assertTrue(currentRevision >= last, "the revision went back");
+            last = currentRevision;
+            long requestedRevision =
+                    random.nextBoolean() ? 0 : Math.max(1, currentRevision - random.nextInt(30));
+            try {
+                if (random.nextInt(4) == 0) state.hashKv(requestedRevision);
+                else readAll(state, requestedRevision, currentRevision);
+            } catch (EtcdException e) {
+                assertEquals(EtcdError.COMPACTED, e.error());
+                assertTrue(requestedRevision > 0, "a read of the current revision was refused");
+            }
+        }
+        return null;
+    }
+
+    private static void readAll(StateMachine state, long requestedRevision, long before) {
+        RangeResult result = state.range(range("k", "l").at(requestedRevision).build());
+        assertTrue(result.revision() >= before);
+        if (result.kvs().isEmpty()) return;
+        assertEquals(KEYS, result.kvs().size());
+        for (KeyValue kv : result.kvs()) {
+            assertEquals(String.valueOf(kv.modRevision()), text(kv.value()));
+            assertEquals(result.kvs().getFirst().modRevision(), kv.modRevision());
+        }
+    }
+
+    /** Sees every revision that is not compacted, once, with the value before it. */
+    private Void watch(WatchStream stream, Semaphore available)
+            throws InterruptedException, TimeoutException {
+        // The first revision is the empty store's.
+        long next = 2;
+        create(stream, next);
+        while (true) {
+            WatchMessage message = stream.next();
+            if (message == null) {
+                if (finished) return null;
+                if (!available.tryAcquire(1, TimeUnit.MINUTES)) {
+                    throw new TimeoutException("no news");
+                }
+            } else if (message instanceof WatchMessage.Compacted(long id, long compacted)) {
+                assertTrue(compacted >= next, "compacted to " + compacted + " before " + next);
+                next = compacted;
+                create(stream, next);
+            } else if (message instanceof WatchMessage.Events events) {
+                for (int i = 0; i < events.events().size(); i++) {
+                    WatchEvent event = events.events().get(i);
+                    if (i % KEYS == 0) assertEquals(next, event.revision());
+                    checkEvent(event, i % KEYS);
+                    next = event.revision() + 1;
+                }
+            }
+        }
+    }
+
+    private static void create(WatchStream stream, long from) {
+        stream.create(
+                0, new WatchQuery(bytes("k"), bytes("l"), from, false, false, true, false, false));
+    }
+
+    private static void checkEvent(WatchEvent event, int key) {
+        KeyValue current = event.decoded();
+        assertEquals("k" + key, text(current.key()));
+        assertEquals(String.valueOf(event.revision()), text(current.value()));
+        byte[] record = event.previousKeyValue();
+        if (event.isCreate()) {
+            assertEquals(null, record);
+        } else if (record != null) {
+            KeyValue before = KeyValueCodec.decode(record);
+            assertArrayEquals(current.key(), before.key());
+            assertEquals(String.valueOf(before.modRevision()), text(before.value()));
+            assertEquals(current.version() - 1, before.version());
+        }
+    }
+
+    @Test
+    void rangeStreamKeepsItsRevisionAcrossInstall() {
+        try (StateStore store = TestBackend.MEMORY.open(directory, Runnable::run);
+                StateStore leaderStore = TestBackend.MEMORY.open(directory, Runnable::run);
+                StateMachine follower = StateMachine.open(store);
+                StateMachine leader = StateMachine.open(leaderStore)) {
+            for (int i = 1; i <= 40; i++) {
+                Command put = put("key%02d".formatted(i), "old");
+                follower.apply(put, new LogPosition(i, 1));
+                leader.apply(put, new LogPosition(i, 1));
+            }
+            RangeStream stream = follower.rangeStream(range("key", "kez").build(), 100);
+            List<String> seen = new ArrayList<>();
+            stream.next().result().kvs().forEach(kv -> seen.add(text(kv.value())));
+            for (int i = 1; i <= 40; i++) {
+                leader.apply(put("key%02d".formatted(i), "new"), new LogPosition(40 + i, 1));
+            }
+            leader.commit(Durability.SYNC).join();
+            installSnapshot(leaderStore, follower);
+            stream.forEachRemaining(
+                    chunk -> chunk.result().kvs().forEach(kv -> seen.add(text(kv.value()))));
+            assertEquals(Collections.nCopies(40, "old"), seen);
+        }
+    }
+}

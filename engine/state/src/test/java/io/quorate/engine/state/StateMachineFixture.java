@@ -1,0 +1,116 @@
+package io.quorate.engine.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.RequestValidator;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.RangeResult;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.StateStore.Durability;
+
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** One state machine over a fake store, with a log index that counts by itself. */
+public final class StateMachineFixture implements AutoCloseable {
+    public FakeStateStore store = new FakeStateStore();
+    public StateMachine state = StateMachine.open(store);
+    private long index;
+
+    public Result apply(Command command) {
+        return state.apply(command, nextPosition());
+    }
+
+    public LogPosition nextPosition() {
+        return new LogPosition(++index, 1);
+    }
+
+    public Result.Put put(String key, String value) {
+        return (Result.Put) apply(Requests.put(key, value));
+    }
+
+    public Result.DeleteRange delete(String key) {
+        return (Result.DeleteRange) apply(Requests.delete(key));
+    }
+
+    public Result.Txn txn(Command.Txn txn) {
+        RequestValidator.check(txn, RequestValidator.MAX_TXN_OPS);
+        return (Result.Txn) apply(txn);
+    }
+
+    public void compact(long revision) {
+        apply(Requests.compact(revision));
+    }
+
+    public RangeResult range(Requests.QueryBuilder query) {
+        return state.range(query.build());
+    }
+
+    public String keys(Requests.QueryBuilder query) {
+        return range(query).kvs().stream()
+                .map(kv -> Requests.text(kv.key()))
+                .collect(Collectors.joining(" "));
+    }
+
+    /** What is there, as {@code key=value} in order. */
+    public String content(long revision) {
+        return range(Requests.all().at(revision)).kvs().stream()
+                .map(kv -> Requests.text(kv.key()) + "=" + Requests.text(kv.value()))
+                .collect(Collectors.joining(" "));
+    }
+
+    public void commit() {
+        state.commit(Durability.SYNC).join();
+    }
+
+    /** Removes all that compaction may remove, in small steps, and commits each. */
+    public void finishCompaction() {
+        while (state.isCompactionPending()) {
+            state.compactStep(3);
+            commit();
+        }
+    }
+
+    public void restart() {
+        commit();
+        reopen();
+    }
+
+    public void crash() {
+        store = store.crash();
+        reopen();
+    }
+
+    private void reopen() {
+        state.close();
+        state = StateMachine.open(store);
+        index = store.applied().index();
+    }
+
+    public void assertRejected(EtcdError error, Command command) {
+        long revision = state.revision();
+        List<String> before = List.of(content(0), String.valueOf(state.compactRevision()));
+        LogPosition position = nextPosition();
+        EtcdException rejected =
+                assertThrows(EtcdException.class, () -> state.apply(command, position));
+        assertEquals(error, rejected.error());
+        assertEquals(position, state.applied());
+        assertEquals(revision, state.revision());
+        assertEquals(before, List.of(content(0), String.valueOf(state.compactRevision())));
+    }
+
+    public void assertRejected(EtcdError error, Requests.QueryBuilder query) {
+        EtcdException rejected = assertThrows(EtcdException.class, () -> range(query));
+        assertEquals(error, rejected.error());
+    }
+
+    @Override
+    public void close() {
+        assertEquals(0, store.openViews(), "a view was left open");
+        state.close();
+    }
+}

@@ -1,0 +1,192 @@
+package io.quorate.engine.state.alarm;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.engine.state.Requests;
+import io.quorate.engine.state.StateMachineFixture;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.QuotaCost;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.DowngradeInfo;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.HexFormat;
+import java.util.List;
+
+/** What the cluster refuses under an alarm, and what goes on. */
+class AlarmStoreTest {
+    private static final Alarm NOSPACE = new Alarm(6, Alarm.NOSPACE);
+    private static final Alarm CORRUPT = new Alarm(-5, Alarm.CORRUPT);
+
+    private final StateMachineFixture fixture = new StateMachineFixture();
+
+    @AfterEach
+    void close() {
+        fixture.close();
+    }
+
+    private List<Alarm> raise(Alarm alarm) {
+        return ((Result.Alarms) fixture.apply(new Command.RaiseAlarm(alarm))).alarms();
+    }
+
+    private List<Alarm> clear(Alarm alarm) {
+        return ((Result.Alarms) fixture.apply(new Command.ClearAlarm(alarm))).alarms();
+    }
+
+    @Test
+    @Tag("SE-48")
+    @Tag("SE-49")
+    void noSpaceAlarmRejectsPutsButAllowsDeletesAndCompaction() {
+        fixture.put("a", "1");
+        fixture.put("b", "1");
+        raise(NOSPACE);
+
+        fixture.assertRejected(EtcdError.NO_SPACE, Requests.put("c", "1"));
+        fixture.assertRejected(
+                EtcdError.NO_SPACE,
+                new Command.Txn(
+                        List.of(), List.of(), List.of(new Command.PutOp(Requests.put("c", "1")))));
+        fixture.delete("a");
+        fixture.txn(
+                new Command.Txn(
+                        List.of(),
+                        List.of(new Command.DeleteRangeOp(Requests.delete("b"))),
+                        List.of()));
+        fixture.compact(4);
+        assertEquals("", fixture.content(0));
+
+        fixture.assertRejected(EtcdError.NO_SPACE, Requests.put("c", "1"));
+        clear(NOSPACE);
+        fixture.put("c", "1");
+        assertEquals("c=1", fixture.content(0));
+    }
+
+    @Test
+    @Tag("SE-50")
+    void corruptAlarmRejectsAllKeyWrites() {
+        fixture.put("a", "1");
+        raise(CORRUPT);
+        raise(NOSPACE);
+
+        fixture.assertRejected(EtcdError.CORRUPT_CLUSTER, Requests.put("a", "2"));
+        fixture.assertRejected(EtcdError.CORRUPT_CLUSTER, Requests.delete("a"));
+        fixture.assertRejected(EtcdError.CORRUPT_CLUSTER, Requests.compact(2));
+        fixture.assertRejected(
+                EtcdError.CORRUPT_CLUSTER, new Command.Txn(List.of(), List.of(), List.of()));
+        assertEquals("a=1", fixture.content(0));
+
+        clear(CORRUPT);
+        fixture.assertRejected(EtcdError.NO_SPACE, Requests.put("a", "2"));
+        fixture.delete("a");
+    }
+
+    @Test
+    @Tag("MA-01")
+    @Tag("MA-02")
+    @Tag("MA-03")
+    void alarmsAreRaisedAndClearedIndividually() {
+        assertEquals(List.of(), raise(new Alarm(5, Alarm.NONE)));
+        assertEquals(List.of(CORRUPT), raise(CORRUPT));
+        assertEquals(List.of(CORRUPT), raise(CORRUPT));
+        assertEquals(List.of(NOSPACE), raise(NOSPACE));
+        assertEquals(List.of(NOSPACE, CORRUPT), fixture.state.alarms());
+
+        assertEquals(List.of(), clear(new Alarm(0, Alarm.CORRUPT)));
+        assertEquals(List.of(), clear(new Alarm(-5, Alarm.NOSPACE)));
+        assertEquals(List.of(CORRUPT), clear(CORRUPT));
+        assertEquals(List.of(), clear(CORRUPT));
+        assertEquals(List.of(NOSPACE), fixture.state.alarms());
+        assertEquals(1, fixture.state.revision());
+    }
+
+    @Test
+    void alarmsSurviveRestartInEtcdFormat() {
+        raise(CORRUPT);
+        raise(NOSPACE);
+        clear(NOSPACE);
+        fixture.restart();
+
+        assertEquals(List.of(CORRUPT), fixture.state.alarms());
+        assertEquals(1, fixture.store.recordCount(Keyspaces.ALARM));
+        try (ReadView view = fixture.store.view()) {
+            byte[] member = HexFormat.of().parseHex("08fbffffffffffffffff011002");
+            assertArrayEquals(new byte[0], view.get(Keyspaces.ALARM, member));
+        }
+        fixture.assertRejected(EtcdError.CORRUPT_CLUSTER, Requests.put("a", "2"));
+    }
+
+    @Test
+    void alarmCodecRoundTripsAndRejectsMalformedInput() {
+        for (Alarm alarm :
+                List.of(
+                        NOSPACE,
+                        CORRUPT,
+                        new Alarm(0, Alarm.CORRUPT),
+                        new Alarm(7, 7),
+                        new Alarm(Long.MIN_VALUE, 300))) {
+            assertEquals(alarm, AlarmCodec.decode(AlarmCodec.encode(alarm)));
+        }
+        for (String bad : List.of("08", "0880", "ff01", "08ffffffffffffffffffffff01")) {
+            assertThrows(
+                    StorageException.CorruptionException.class,
+                    () -> AlarmCodec.decode(HexFormat.of().parseHex(bad)),
+                    bad);
+        }
+    }
+
+    @Test
+    @Tag("MA-08")
+    void statusTextMatchesEtcd() {
+        assertEquals("memberID:6 alarm:NOSPACE", NOSPACE.statusText());
+        assertEquals("memberID:18446744073709551611 alarm:CORRUPT", CORRUPT.statusText());
+        assertEquals("memberID:7 alarm:7", new Alarm(7, 7).statusText());
+    }
+
+    @Test
+    @Tag("SE-45")
+    void onlyCommandsThatAddDataHaveQuotaCost() {
+        Command.Put small = Requests.put("a", "1");
+        Command.Put large = Requests.put("ab", "123");
+        assertEquals(258, QuotaCost.of(small));
+        assertEquals(261, QuotaCost.of(large));
+        assertEquals(0, QuotaCost.of(Requests.delete("a")));
+        assertEquals(0, QuotaCost.of(Requests.compact(3)));
+        Command.Txn nested =
+                new Command.Txn(
+                        List.of(),
+                        List.of(new Command.PutOp(small), new Command.PutOp(large)),
+                        List.of());
+        assertEquals(519, QuotaCost.of(nested));
+        assertEquals(
+                519,
+                QuotaCost.of(
+                        new Command.Txn(
+                                List.of(),
+                                List.of(new Command.PutOp(large)),
+                                List.of(new Command.TxnOp(nested)))));
+    }
+
+    @Test
+    @Tag("MA-20")
+    @Tag("MA-21")
+    void downgradeStateSurvivesRestart() {
+        assertEquals(DowngradeInfo.NONE, fixture.state.downgrade());
+        DowngradeInfo downgrade = new DowngradeInfo(true, "3.6.0");
+        fixture.apply(new Command.Downgrade(downgrade));
+        fixture.restart();
+        assertEquals(downgrade, fixture.state.downgrade());
+        fixture.apply(new Command.Downgrade(DowngradeInfo.NONE));
+        fixture.restart();
+        assertEquals(DowngradeInfo.NONE, fixture.state.downgrade());
+    }
+}

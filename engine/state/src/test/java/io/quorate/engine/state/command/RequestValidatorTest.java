@@ -1,0 +1,316 @@
+package io.quorate.engine.state.command;
+
+import static io.quorate.engine.state.Requests.NONE;
+import static io.quorate.engine.state.Requests.bytes;
+import static io.quorate.engine.state.Requests.compare;
+import static io.quorate.engine.state.Requests.delete;
+import static io.quorate.engine.state.Requests.get;
+import static io.quorate.engine.state.Requests.op;
+import static io.quorate.engine.state.Requests.put;
+import static io.quorate.engine.state.Requests.txn;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.engine.state.DeepToString;
+import io.quorate.engine.state.Requests;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.RangeQuery;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** What is refused before anything is proposed. */
+class RequestValidatorTest {
+    private static final List<Command.Op> NO_OPS = List.of();
+
+    private static void assertRejected(
+            EtcdError error, int code, String message, Executable check) {
+        EtcdException rejected = assertThrows(EtcdException.class, check);
+        assertEquals(error, rejected.error());
+        assertEquals(code, rejected.error().grpcCode());
+        assertEquals(message, rejected.getMessage());
+    }
+
+    private static void assertRejected(EtcdError error, Command.Txn txn) {
+        EtcdException rejected =
+                assertThrows(EtcdException.class, () -> RequestValidator.check(txn, 128));
+        assertEquals(error, rejected.error());
+    }
+
+    private static Command.Txn txnOf(Command.Op... ops) {
+        return txn(List.of(), List.of(ops), NO_OPS);
+    }
+
+    @Test
+    @Tag("KV-02")
+    @Tag("ER-01")
+    @Tag("TX-13")
+    void rejectsEmptyKey() {
+        String message = "etcdserver: key is not provided";
+        EtcdError error = EtcdError.KEY_NOT_PROVIDED;
+        assertRejected(error, 3, message, () -> RequestValidator.check(get("").build()));
+        assertRejected(error, 3, message, () -> RequestValidator.check(put("", "1")));
+        assertRejected(error, 3, message, () -> RequestValidator.check(delete("")));
+        assertRejected(error, txnOf(op(put("", "1"))));
+        assertRejected(error, txnOf(op(txnOf(op(delete(""))))));
+        assertRejected(error, txn(List.of(), NO_OPS, List.of(op(get("").build()))));
+        var compare = compare("", Command.Target.MOD, Command.Relation.EQUAL, 0);
+        assertRejected(error, txn(List.of(compare), NO_OPS, NO_OPS));
+    }
+
+    @Test
+    @Tag("KV-03")
+    @Tag("ER-08")
+    void rejectsUnknownSortOptions() {
+        String message = "etcdserver: invalid sort option";
+        EtcdError error = EtcdError.INVALID_SORT_OPTION;
+        assertEquals(RangeQuery.Order.DESCEND, RangeQuery.Order.of(2));
+        assertEquals(RangeQuery.SortTarget.VALUE, RangeQuery.SortTarget.of(4));
+        for (int bad : new int[] {-1, 5, Integer.MAX_VALUE}) {
+            assertRejected(error, 3, message, () -> RangeQuery.Order.of(bad));
+            assertRejected(error, 3, message, () -> RangeQuery.SortTarget.of(bad));
+        }
+    }
+
+    @Test
+    @Tag("KV-33")
+    @Tag("KV-34")
+    @Tag("ER-03")
+    @Tag("ER-04")
+    void rejectsValueOrLeaseThatIsAlsoIgnored() {
+        var value = new Command.Put(bytes("a"), bytes("1"), 0, false, true, false);
+        var lease = new Command.Put(bytes("a"), bytes("1"), 7, false, false, true);
+        assertRejected(
+                EtcdError.VALUE_PROVIDED,
+                3,
+                "etcdserver: value is provided",
+                () -> RequestValidator.check(value));
+        assertRejected(
+                EtcdError.LEASE_PROVIDED,
+                3,
+                "etcdserver: lease is provided",
+                () -> RequestValidator.check(lease));
+        assertRejected(EtcdError.VALUE_PROVIDED, txnOf(op(value)));
+    }
+
+    @Test
+    @Tag("TX-02")
+    @Tag("TX-04")
+    @Tag("ER-05")
+    @Tag("SE-43")
+    void opLimitAppliesToComparesAndEachBranch() {
+        List<Command.Op> ops = Collections.nCopies(3, op(get("a").build()));
+        var compare = compare("a", Command.Target.MOD, Command.Relation.EQUAL, 0);
+        RequestValidator.check(txn(List.of(compare), ops, ops), 3);
+        for (Command.Txn tooLarge :
+                List.of(
+                        txn(List.of(), ops, NO_OPS),
+                        txn(List.of(), NO_OPS, ops),
+                        txn(Collections.nCopies(3, compare), NO_OPS, NO_OPS))) {
+            assertRejected(
+                    EtcdError.TOO_MANY_OPS,
+                    3,
+                    "etcdserver: too many operations in txn request",
+                    () -> RequestValidator.check(tooLarge, 2));
+        }
+    }
+
+    @Test
+    @Tag("TX-03")
+    void nestedTxnsGetRemainingOpBudget() {
+        Command.Op range = op(get("a").build());
+        Command.Txn inner = txnOf(range, range);
+        RequestValidator.check(txnOf(op(inner), op(inner)), 4);
+        assertThrows(
+                EtcdException.class, () -> RequestValidator.check(txnOf(op(inner), op(inner)), 3));
+        RequestValidator.check(txnOf(op(txnOf(op(txnOf(range))))), 3);
+        assertThrows(
+                EtcdException.class,
+                () -> RequestValidator.check(txnOf(op(txnOf(op(txnOf(range))))), 2));
+        RequestValidator.check(txnOf(op(txnOf())), 1);
+    }
+
+    @Test
+    @Tag("TX-08")
+    void emptyOperationFailsWithKeyNotFound() {
+        assertRejected(EtcdError.KEY_NOT_FOUND, txnOf(new Command.EmptyOp()));
+        Command.Op[] many = new Command.Op[129];
+        Arrays.fill(many, new Command.EmptyOp());
+        assertRejected(EtcdError.TOO_MANY_OPS, txnOf(many));
+    }
+
+    @Test
+    @Tag("TX-05")
+    @Tag("TX-24")
+    @Tag("ER-06")
+    void rejectsDuplicateWritesInOneBranch() {
+        String message = "etcdserver: duplicate key given in txn request";
+        EtcdError error = EtcdError.DUPLICATE_KEY;
+        Command.Txn twice = txnOf(op(put("a", "1")), op(put("a", "2")));
+        assertRejected(error, 3, message, () -> RequestValidator.check(twice, 128));
+        assertRejected(error, txnOf(op(put("a", "1")), op(delete("a"))));
+        assertRejected(error, txnOf(op(delete("a")), op(put("a", "1"))));
+        assertRejected(error, txnOf(op(delete("a", "c")), op(put("b", "1"))));
+        assertRejected(error, txnOf(op(put("b", "1")), op(txnOf(op(delete("a", "c"))))));
+        assertRejected(error, txnOf(op(txnOf(op(put("a", "1")))), op(txnOf(op(put("a", "1"))))));
+        RequestValidator.check(txnOf(op(delete("a", "c")), op(put("c", "1"))), 128);
+        RequestValidator.check(txnOf(op(delete("c", "a")), op(put("b", "1"))), 128);
+    }
+
+    @Test
+    @Tag("TX-06")
+    void allowsSameKeyInBothBranches() {
+        List<Command.Op> puts = List.of(op(put("a", "1")));
+        Command.Txn both = txn(List.of(), puts, puts);
+        RequestValidator.check(both, 128);
+        RequestValidator.check(txnOf(op(both)), 128);
+        assertRejected(EtcdError.DUPLICATE_KEY, txnOf(op(both), op(put("a", "1"))));
+        assertRejected(EtcdError.DUPLICATE_KEY, txnOf(op(both), op(both)));
+        Command.Txn elseOnly = txn(List.of(), NO_OPS, puts);
+        assertRejected(EtcdError.DUPLICATE_KEY, txnOf(op(elseOnly), op(put("a", "1"))));
+    }
+
+    @Test
+    @Tag("TX-07")
+    void allowsOverlappingDeletes() {
+        RequestValidator.check(
+                txnOf(op(delete("a", "c")), op(delete("b", "d")), op(delete("b"))), 128);
+    }
+
+    /** The rules once more, with lists that are looked through. */
+    @Test
+    @Tag("TX-05")
+    void duplicateDetectionMatchesReference() {
+        long seed = Long.getLong("quorate.state.seed", new Random().nextLong());
+        Random random = new Random(seed);
+        int rejections = 0;
+        for (int i = 0; i < 20_000; i++) {
+            Command.Txn txn = randomTxn(random, 3);
+            boolean expected = isRejectedByReference(txn);
+            if (expected) rejections++;
+            boolean actual = isRejected(txn);
+            assertEquals(
+                    expected,
+                    actual,
+                    () -> "-Dquorate.state.seed=" + seed + " " + DeepToString.of(txn));
+        }
+        assertEquals(true, rejections > 1000 && rejections < 19_000, "refused " + rejections);
+    }
+
+    private static boolean isRejected(Command.Txn txn) {
+        try {
+            RequestValidator.check(txn, 1000);
+            return false;
+        } catch (EtcdException e) {
+            assertEquals(EtcdError.DUPLICATE_KEY, e.error());
+            return true;
+        }
+    }
+
+    private static Command.Txn randomTxn(Random random, int depth) {
+        return txn(List.of(), randomOps(random, depth), randomOps(random, depth));
+    }
+
+    private static List<Command.Op> randomOps(Random random, int depth) {
+        List<Command.Op> ops = new ArrayList<>();
+        for (int i = random.nextInt(4); i > 0; i--) {
+            ops.add(
+                    switch (random.nextInt(depth > 0 ? 5 : 3)) {
+                        case 0, 1 -> op(put(letter(random), "1"));
+                        case 2 -> op(randomDelete(random));
+                        default -> op(randomTxn(random, depth - 1));
+                    });
+        }
+        return ops;
+    }
+
+    private static Command.DeleteRange randomDelete(Random random) {
+        String end =
+                switch (random.nextInt(6)) {
+                    case 0 -> "\0";
+                    case 1, 2, 3 -> "";
+                    default -> letter(random);
+                };
+        return delete(letter(random), end);
+    }
+
+    private static String letter(Random random) {
+        return String.valueOf((char) ('a' + random.nextInt(24)));
+    }
+
+    private static final class DuplicateKeyException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+    }
+
+    private record Writes(Set<String> puts, List<byte[][]> deletes) {}
+
+    private static boolean isRejectedByReference(Command.Txn txn) {
+        try {
+            referenceWrites(txn.success());
+            referenceWrites(txn.failure());
+            return false;
+        } catch (DuplicateKeyException e) {
+            return true;
+        }
+    }
+
+    private static Writes referenceWrites(List<Command.Op> ops) {
+        Writes writes = new Writes(new TreeSet<>(), new ArrayList<>());
+        for (Command.Op op : ops) {
+            if (op instanceof Command.DeleteRangeOp(var delete)) {
+                writes.deletes.add(
+                        new byte[][] {
+                            delete.key(),
+                            delete.rangeEnd().length == 0
+                                    ? bytes(Requests.text(delete.key()) + "\0")
+                                    : delete.rangeEnd()
+                        });
+            }
+        }
+        for (Command.Op op : ops) {
+            if (!(op instanceof Command.TxnOp(var inner))) continue;
+            Writes success = referenceWrites(inner.success());
+            Writes failure = referenceWrites(inner.failure());
+            for (String key : success.puts) referencePut(writes, key, Set.of());
+            for (String key : failure.puts) referencePut(writes, key, success.puts);
+            writes.deletes.addAll(success.deletes);
+            writes.deletes.addAll(failure.deletes);
+        }
+        for (Command.Op op : ops) {
+            if (op instanceof Command.PutOp(var put)) {
+                referencePut(writes, Requests.text(put.key()), Set.of());
+            }
+        }
+        return writes;
+    }
+
+    private static void referencePut(Writes writes, String key, Set<String> allowed) {
+        if (writes.puts.contains(key) && !allowed.contains(key)) throw new DuplicateKeyException();
+        for (byte[][] range : writes.deletes) {
+            if (Arrays.compareUnsigned(range[0], bytes(key)) <= 0
+                    && Arrays.compareUnsigned(bytes(key), range[1]) < 0) {
+                throw new DuplicateKeyException();
+            }
+        }
+        writes.puts.add(key);
+    }
+
+    @Test
+    void onlyTxnOfRangesIsReadOnly() {
+        Command.Put put = new Command.Put(bytes("a"), NONE, 0, false, false, false);
+        assertEquals(true, RequestValidator.isReadOnly(txnOf()));
+        assertEquals(true, RequestValidator.isReadOnly(txnOf(op(get("a").build()))));
+        assertEquals(false, RequestValidator.isReadOnly(txnOf(op(get("a").build()), op(put))));
+    }
+}

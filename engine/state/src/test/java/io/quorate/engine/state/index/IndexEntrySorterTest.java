@@ -1,0 +1,74 @@
+package io.quorate.engine.state.index;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+
+import io.quorate.engine.state.Requests;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.Arrays;
+import java.util.Random;
+import java.util.function.Function;
+
+/** The sort of many entries against the library's, which compares key by key. */
+class IndexEntrySorterTest {
+    private static IndexEntry[] entries(long seed, int count, Function<Random, byte[]> key) {
+        Random random = new Random(seed);
+        IndexEntry[] entries = new IndexEntry[count];
+        for (int i = 0; i < count; i++) {
+            entries[i] = IndexEntry.put(key.apply(random), i, 0, i, 1, 0, null, null);
+        }
+        return entries;
+    }
+
+    private static void assertSorted(long seed, int count, Function<Random, byte[]> key) {
+        IndexEntry[] sorted = entries(seed, count, key);
+        IndexEntry[] expected = sorted.clone();
+        Arrays.sort(expected, (a, b) -> Arrays.compareUnsigned(a.key, b.key));
+        IndexEntrySorter.sort(sorted, count);
+        assertArrayEquals(expected, sorted, () -> "seed " + seed + ", " + count + " entries");
+    }
+
+    @Test
+    void sortsPathLikeKeys() {
+        for (int count : new int[] {0, 1, 2, 33, 20_000}) {
+            assertSorted(
+                    count,
+                    count,
+                    random ->
+                            Requests.bytes(
+                                    "/registry/%s/default/name-%x"
+                                            .formatted(
+                                                    random.nextInt(4) == 0 ? "pods" : "events",
+                                                    random.nextInt(2 * count))));
+        }
+    }
+
+    @Test
+    void sortIsStableForEqualKeys() {
+        assertSorted(1, 10_000, random -> Requests.bytes("the only one"));
+        assertSorted(2, 10_000, random -> Requests.bytes("one of " + random.nextInt(20)));
+    }
+
+    /** Signed bytes, keys that are the beginning of others, and keys that end in zeros. */
+    @Test
+    void sortsShortKeysFromSmallAlphabet() {
+        for (long seed = 0; seed < 20; seed++) {
+            assertSorted(
+                    seed,
+                    3000,
+                    random -> {
+                        byte[] key = new byte[random.nextInt(14)];
+                        for (int i = 0; i < key.length; i++) {
+                            key[i] = (byte) (random.nextInt(5) / 2 - 1);
+                        }
+                        return key;
+                    });
+        }
+    }
+
+    @Test
+    void sortsKeysWithLongCommonPrefixes() {
+        assertSorted(3, 5000, random -> Requests.bytes("a".repeat(random.nextInt(600))));
+    }
+}

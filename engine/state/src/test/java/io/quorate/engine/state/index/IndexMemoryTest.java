@@ -1,0 +1,116 @@
+package io.quorate.engine.state.index;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.state.Requests;
+
+import org.junit.jupiter.api.Test;
+
+import java.lang.reflect.Array;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+
+/**
+ * What the index takes in the heap, as README.md tells: tens of millions of keys must fit in a few
+ * GiB. Counted from the fields as HotSpot lays them out below 32 GiB of heap: 12 bytes of header, 4
+ * for a reference, objects in steps of 8.
+ */
+class IndexMemoryTest {
+    private static final int KEYS = 50_000;
+
+    @Test
+    void entrySizeDependsOnFieldsInUse() {
+        byte[] key = Requests.bytes("k");
+        IndexEntry first = IndexEntry.put(key, 2, 0, 2, 1, 0, null, null);
+        assertEquals(40, shallowSize(first));
+        assertEquals(40, shallowSize(IndexEntry.tombstone(key, 3, 0, first, null)));
+        assertEquals(48, shallowSize(IndexEntry.put(key, 3, 0, 2, 2, 0, first, null)));
+        assertEquals(64, shallowSize(IndexEntry.put(key, 3, 0, 2, 2, 7, first, null)));
+    }
+
+    @Test
+    void overheadPerKeyIsBelowSixtyBytes() {
+        List<IndexEntry> entries = new ArrayList<>();
+        for (int i = 0; i < KEYS; i++) {
+            byte[] key = Requests.bytes("/registry/pods/%08d".formatted(i));
+            entries.add(IndexEntry.put(key, i, 0, i, 1, 0, null, null));
+        }
+        KeyIndex loaded = KeyIndex.of(entries.toArray(IndexEntry[]::new), KEYS);
+        assertBytesPerKeyBelow(55, loaded);
+
+        KeyIndex grown = new KeyIndex();
+        Collections.shuffle(entries, new Random(1));
+        for (IndexEntry entry : entries) grown.put(entry.key, newest -> entry);
+        assertBytesPerKeyBelow(60, grown);
+    }
+
+    private static void assertBytesPerKeyBelow(int limit, KeyIndex index) {
+        double bytesPerKey = (double) retainedSize(index.root()) / KEYS;
+        assertTrue(bytesPerKey < limit, bytesPerKey + " bytes for a key");
+    }
+
+    /** The bytes of all that a node leads to, without the keys. */
+    private static long retainedSize(Object root) {
+        Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+        ArrayDeque<Object> pending = new ArrayDeque<>(List.of(root));
+        long bytes = 0;
+        while (!pending.isEmpty()) {
+            Object object = pending.pop();
+            if (object instanceof byte[] || !seen.add(object)) continue;
+            bytes += shallowSize(object);
+            if (object instanceof Object[] array) {
+                for (Object element : array) if (element != null) pending.push(element);
+            } else if (!object.getClass().isArray()) {
+                for (Field field : fields(object.getClass())) {
+                    Object next = field.getType().isPrimitive() ? null : value(field, object);
+                    if (next != null) pending.push(next);
+                }
+            }
+        }
+        return bytes;
+    }
+
+    private static long shallowSize(Object object) {
+        long bytes = 12;
+        if (object.getClass().isArray()) {
+            int length = Array.getLength(object);
+            bytes += 4 + (long) length * size(object.getClass().componentType());
+        } else {
+            for (Field field : fields(object.getClass())) bytes += size(field.getType());
+        }
+        return bytes + 7 & ~7;
+    }
+
+    private static int size(Class<?> type) {
+        if (type == long.class) return 8;
+        if (type == int.class || !type.isPrimitive()) return 4;
+        throw new IllegalArgumentException("not in the index so far: " + type);
+    }
+
+    private static List<Field> fields(Class<?> type) {
+        List<Field> fields = new ArrayList<>();
+        for (Class<?> current = type; current != Object.class; current = current.getSuperclass()) {
+            for (Field field : current.getDeclaredFields()) {
+                if (!Modifier.isStatic(field.getModifiers())) fields.add(field);
+            }
+        }
+        return fields;
+    }
+
+    private static Object value(Field field, Object object) {
+        try {
+            field.setAccessible(true);
+            return field.get(object);
+        } catch (IllegalAccessException e) {
+            throw new AssertionError(e);
+        }
+    }
+}

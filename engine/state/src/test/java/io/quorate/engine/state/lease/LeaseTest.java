@@ -1,0 +1,230 @@
+package io.quorate.engine.state.lease;
+
+import static io.quorate.engine.state.Requests.all;
+import static io.quorate.engine.state.Requests.bytes;
+import static io.quorate.engine.state.Requests.compare;
+import static io.quorate.engine.state.Requests.get;
+import static io.quorate.engine.state.Requests.op;
+import static io.quorate.engine.state.Requests.put;
+import static io.quorate.engine.state.Requests.txn;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.engine.state.Requests;
+import io.quorate.engine.state.StateMachineFixture;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.schema.KeyValueCodec;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.state.schema.RevisionKey;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** Leases in the state: what a grant, a put and a revoke make of it. */
+class LeaseTest {
+    private final StateMachineFixture fixture = new StateMachineFixture();
+
+    @AfterEach
+    void stop() {
+        fixture.close();
+    }
+
+    @Test
+    @Tag("LE-01")
+    @Tag("LE-03")
+    @Tag("ER-13")
+    void grantCreatesLeaseWithoutNewRevision() {
+        assertEquals(new Result.LeaseGrant(1, 7, 60), fixture.apply(new Command.LeaseGrant(7, 60)));
+        assertEquals(Optional.of(new Lease(7, 60, 0)), fixture.state.lease(7));
+        fixture.assertRejected(EtcdError.LEASE_EXISTS, new Command.LeaseGrant(7, 5));
+        assertEquals(List.of(new Lease(7, 60, 0)), fixture.state.leases());
+    }
+
+    @Test
+    @Tag("LE-05")
+    @Tag("ER-14")
+    void grantRejectsTtlAboveMaximum() {
+        fixture.apply(new Command.LeaseGrant(1, Lease.MAX_TTL_SECONDS));
+        fixture.assertRejected(
+                EtcdError.LEASE_TTL_TOO_LARGE,
+                new Command.LeaseGrant(2, Lease.MAX_TTL_SECONDS + 1));
+        assertEquals("etcdserver: too large lease TTL", EtcdError.LEASE_TTL_TOO_LARGE.message());
+        assertEquals(11, EtcdError.LEASE_TTL_TOO_LARGE.grpcCode());
+    }
+
+    @Test
+    @Tag("LE-06")
+    @Tag("SE-08")
+    void revokeDeletesKeysInOrderInOneRevision() {
+        fixture.apply(new Command.LeaseGrant(7, 60));
+        fixture.put("b0", "stays");
+        for (String key : "c a b".split(" ")) fixture.apply(leased(key, 7));
+        assertEquals("a b c", keys(7));
+        assertEquals(new Result.Done(6), fixture.apply(new Command.LeaseRevoke(7)));
+        assertEquals("b0=stays", fixture.content(0));
+        assertEquals("a=v b=v b0=stays c=v", fixture.content(5));
+        assertEquals(Optional.empty(), fixture.state.lease(7));
+        fixture.commit();
+        // The tombstones have the sub revisions of the keys' order.
+        try (ReadView view = fixture.store.view()) {
+            for (int sub = 0; sub < 3; sub++) {
+                byte[] record = view.get(Keyspaces.KEY, RevisionKey.of(6, sub, true));
+                assertEquals(
+                        "" + (char) ('a' + sub), Requests.text(KeyValueCodec.decode(record).key()));
+            }
+        }
+        fixture.assertRejected(EtcdError.LEASE_NOT_FOUND, new Command.LeaseRevoke(7));
+    }
+
+    @Test
+    @Tag("LE-06")
+    void revokeWithoutKeysKeepsRevision() {
+        fixture.apply(new Command.LeaseGrant(7, 60));
+        assertEquals(new Result.Done(1), fixture.apply(new Command.LeaseRevoke(7)));
+    }
+
+    @Test
+    @Tag("KV-32")
+    @Tag("KV-36")
+    @Tag("SE-78")
+    @Tag("SE-79")
+    void keyIsAttachedToLeaseOfLastPut() {
+        fixture.apply(new Command.LeaseGrant(7, 60));
+        fixture.apply(new Command.LeaseGrant(8, 60));
+        for (String key : "a b c d".split(" ")) fixture.apply(leased(key, 7));
+        fixture.apply(leased("a", 8));
+        fixture.put("b", "free");
+        fixture.apply(new Command.Put(bytes("c"), bytes("kept"), 0, false, false, true));
+        fixture.delete("d");
+        assertEquals("c", keys(7));
+        assertEquals("a", keys(8));
+        assertEquals(8, fixture.range(get("a")).kvs().getFirst().lease());
+        assertEquals(7, fixture.range(get("c")).kvs().getFirst().lease());
+        fixture.apply(new Command.LeaseRevoke(7));
+        assertEquals("a=v b=free", fixture.content(0));
+    }
+
+    @Test
+    @Tag("TX-10")
+    @Tag("TX-20")
+    void txnComparesLeasesAndFailsAtomicallyOnUnknownLease() {
+        fixture.apply(new Command.LeaseGrant(7, 60));
+        var hasLease7 = compare("a", Command.Target.LEASE, Command.Relation.EQUAL, 7);
+        var attach = op(leased("a", 7));
+        assertEquals(
+                false,
+                fixture.txn(txn(List.of(hasLease7), List.of(), List.of(attach))).succeeded());
+        assertEquals(true, fixture.txn(txn(List.of(hasLease7), List.of(), List.of())).succeeded());
+        fixture.assertRejected(
+                EtcdError.LEASE_NOT_FOUND,
+                txn(List.of(), List.of(op(put("x", "1")), op(leased("y", 9))), List.of()));
+        assertEquals("a", keys(7));
+        // Moved away and deleted by the same transaction.
+        fixture.txn(
+                txn(List.of(), List.of(op(Requests.delete("a")), op(put("b", "1"))), List.of()));
+        assertEquals("", keys(7));
+    }
+
+    @Test
+    @Tag("LE-15")
+    @Tag("SE-74")
+    void checkpointSurvivesRestartAndIsClearedByZero() {
+        fixture.apply(new Command.LeaseGrant(7, 600));
+        fixture.apply(checkpoint(7, 300));
+        fixture.apply(checkpoint(99, 300));
+        fixture.restart();
+        assertEquals(List.of(new Lease(7, 600, 300)), fixture.state.leases());
+        assertEquals(300, fixture.state.lease(7).orElseThrow().effectiveTtl());
+        fixture.apply(checkpoint(7, 0));
+        assertEquals(600, fixture.state.lease(7).orElseThrow().effectiveTtl());
+    }
+
+    @Test
+    @Tag("SE-75")
+    void onlyCommittedLeasesAndAttachmentsSurviveCrash() {
+        fixture.apply(new Command.LeaseGrant(7, 60));
+        fixture.apply(leased("a", 7));
+        fixture.apply(leased("gone", 7));
+        fixture.delete("gone");
+        fixture.restart();
+        assertEquals("a", keys(7));
+        fixture.apply(new Command.LeaseGrant(8, 60));
+        fixture.apply(leased("a", 8));
+        fixture.crash();
+        assertEquals(List.of(new Lease(7, 60, 0)), fixture.state.leases());
+        assertEquals("a", keys(7));
+        fixture.apply(new Command.LeaseRevoke(7));
+        fixture.restart();
+        assertEquals(List.of(), fixture.state.leases());
+        assertEquals("", fixture.keys(all()));
+    }
+
+    @Test
+    @Tag("DD-05")
+    void recordFormatMatchesEtcd() {
+        // Field by field: 1 = 1234, 2 = 300, 3 = 120.
+        byte[] record = HexFormat.of().parseHex("08d20910ac021878");
+        Lease lease = new Lease(1234, 300, 120);
+        assertArrayEquals(record, LeaseCodec.encode(lease));
+        assertEquals(lease, LeaseCodec.decode(LeaseCodec.key(1234), record));
+        Lease negative = new Lease(-5, 2, 0);
+        assertEquals(negative, LeaseCodec.decode(LeaseCodec.key(-5), LeaseCodec.encode(negative)));
+    }
+
+    @Test
+    void rejectsMalformedRecord() {
+        byte[] truncated = {8, (byte) 0x80};
+        assertThrows(
+                StorageException.CorruptionException.class,
+                () -> LeaseCodec.decode(LeaseCodec.key(1), truncated));
+        byte[] otherLease = LeaseCodec.encode(new Lease(2, 5, 0));
+        assertThrows(
+                StorageException.CorruptionException.class,
+                () -> LeaseCodec.decode(LeaseCodec.key(1), otherLease));
+    }
+
+    /** How long it takes is for the log of the test; that it is one revision is asserted. */
+    @Test
+    @Tag("T27")
+    void revokesLeaseWithManyKeysInOneRevision() {
+        int keys = Integer.getInteger("quorate.state.leaseKeys", 20_000);
+        fixture.apply(new Command.LeaseGrant(7, 60));
+        for (int i = 0; i < keys; i++) fixture.apply(leased("key-%08d".formatted(i), 7));
+        fixture.commit();
+        long start = System.nanoTime();
+        fixture.apply(new Command.LeaseRevoke(7));
+        long applied = System.nanoTime();
+        fixture.commit();
+        System.out.printf(
+                "revoke of %d keys: apply %d ms, commit %d ms%n",
+                keys, (applied - start) / 1_000_000, (System.nanoTime() - applied) / 1_000_000);
+        assertEquals(keys + 2, fixture.state.revision());
+        assertEquals(0, fixture.range(all().countOnly()).count());
+    }
+
+    private String keys(long lease) {
+        return fixture.state.leaseKeys(lease).stream()
+                .map(Requests::text)
+                .collect(Collectors.joining(" "));
+    }
+
+    private static Command.Put leased(String key, long lease) {
+        return new Command.Put(bytes(key), bytes("v"), lease, false, false, false);
+    }
+
+    private static Command.LeaseCheckpoint checkpoint(long id, long remaining) {
+        return new Command.LeaseCheckpoint(List.of(new Command.Checkpoint(id, remaining)));
+    }
+}

@@ -1,0 +1,43 @@
+package io.quorate.engine.state.model;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.engine.state.Requests;
+import io.quorate.engine.state.StateMachineFixture;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Reads for callers that go away. */
+class CanceledReadTest {
+    private static final int KEYS = 100;
+
+    private final StateMachineFixture fixture = new StateMachineFixture();
+
+    @AfterEach
+    void close() {
+        fixture.close();
+    }
+
+    @Test
+    @Tag("KV-24")
+    @Tag("ER-62")
+    void canceledRangeStopsReadingRecords() {
+        for (int i = 0; i < KEYS; i++) fixture.put("k%03d".formatted(i), "v");
+        RangeQuery everything = Requests.all().build();
+        AtomicInteger polls = new AtomicInteger();
+
+        EtcdException exception =
+                assertThrows(
+                        EtcdException.class,
+                        () -> fixture.state.range(everything, () -> polls.incrementAndGet() == 10));
+
+        assertEquals(EtcdError.CANCELED, exception.error());
+        assertEquals(10, polls.get());
+        assertEquals(KEYS, fixture.state.range(everything, () -> false).count());
+    }
+}

@@ -1,0 +1,179 @@
+package io.quorate.engine.state.model;
+
+import static io.quorate.engine.state.Requests.get;
+import static io.quorate.engine.state.Requests.op;
+import static io.quorate.engine.state.Requests.put;
+import static io.quorate.engine.state.Requests.range;
+import static io.quorate.engine.state.Requests.text;
+import static io.quorate.engine.state.Requests.txn;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.state.FakeStateStore;
+import io.quorate.engine.state.Requests;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.mvcc.KvHash;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.StateStore.Durability;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Readers at current and past revisions while one thread writes, commits and compacts. Every write
+ * gives all keys of a row of ten the same value in one transaction, or deletes them all, so a
+ * reader that sees two values, or some of the keys, has seen half a transaction.
+ */
+class ConcurrentReadTest {
+    private static final int WRITES = Integer.getInteger("quorate.state.writes", 6000);
+    private static final int KEYS = 10;
+    private static final int READERS = 3;
+
+    private final FakeStateStore store = new FakeStateStore();
+
+    /** Nothing committed stays cached, so that readers need the store all the time. */
+    private final StateMachine state = StateMachine.open(store, new StateOptions(0, 0));
+
+    private volatile boolean finished;
+
+    @Test
+    @Tag("KV-23")
+    @Tag("KV-28")
+    @Tag("SE-31")
+    void readersNeverSeePartialTransaction() throws Exception {
+        try (ExecutorService threads = Executors.newFixedThreadPool(READERS + 1)) {
+            List<Future<?>> readers = new ArrayList<>();
+            for (int i = 0; i < READERS; i++) {
+                Random random = new Random(i);
+                readers.add(threads.submit((Callable<Void>) () -> readUntilFinished(random)));
+            }
+            Future<?> writer = threads.submit((Callable<Void>) () -> write(new Random(99)));
+            try {
+                writer.get(2, TimeUnit.MINUTES);
+            } finally {
+                finished = true;
+            }
+            for (Future<?> reader : readers) reader.get(1, TimeUnit.MINUTES);
+        }
+        assertEquals(0, store.openViews());
+    }
+
+    private Void write(Random random) {
+        for (int i = 1; i <= WRITES; i++) {
+            LogPosition position = new LogPosition(i, 1);
+            if (random.nextInt(5) == 0) state.apply(Requests.delete("k", "l"), position);
+            else state.apply(putAll("" + i), position);
+            if (random.nextInt(4) == 0) state.commit(Durability.LAZY).join();
+            if (state.isCompactionPending()) state.compactStep(1 + random.nextInt(8));
+            else if (random.nextInt(10) == 0) compact(new LogPosition(i, 1), random);
+        }
+        return null;
+    }
+
+    private void compact(LogPosition position, Random random) {
+        long target = state.revision() - random.nextInt(8);
+        if (target > state.compactRevision()) state.apply(Requests.compact(target), position);
+    }
+
+    private static Command.Txn putAll(String value) {
+        List<Command.Op> puts = new ArrayList<>();
+        for (int i = 0; i < KEYS; i++) puts.add(op(put("k" + i, value)));
+        return txn(List.of(), puts, List.of());
+    }
+
+    private Void readUntilFinished(Random random) {
+        long last = 0;
+        while (!finished) {
+            long currentRevision = state.revision();
+            assertTrue(currentRevision >= last, "the revision went back");
+            last = currentRevision;
+            long requestedRevision =
+                    random.nextBoolean() ? 0 : Math.max(1, currentRevision - random.nextInt(10));
+            try {
+                switch (random.nextInt(5)) {
+                    case 0 -> readInTxn(requestedRevision);
+                    case 1 -> count(requestedRevision);
+                    case 2 -> hash(requestedRevision);
+                    default -> readAll(requestedRevision, currentRevision);
+                }
+            } catch (EtcdException e) {
+                assertEquals(EtcdError.COMPACTED, e.error());
+                assertTrue(requestedRevision > 0, "a read of the current revision was refused");
+                assertTrue(requestedRevision < state.compactRevision(), "refused too early");
+            }
+        }
+        return null;
+    }
+
+    private void readAll(long requestedRevision, long before) {
+        RangeResult result = state.range(range("k", "l").at(requestedRevision).build());
+        assertTrue(result.revision() >= before);
+        assertAtomic(result, requestedRevision > 0 ? requestedRevision : result.revision());
+    }
+
+    private static void assertAtomic(RangeResult result, long revision) {
+        assertEquals(result.kvs().size(), result.count());
+        if (result.kvs().isEmpty()) return;
+        assertEquals(KEYS, result.kvs().size());
+        KeyValue first = result.kvs().getFirst();
+        assertTrue(first.modRevision() <= revision);
+        for (KeyValue kv : result.kvs()) {
+            assertEquals(text(first.value()), text(kv.value()));
+            assertEquals(first.modRevision(), kv.modRevision());
+            assertEquals(first.version(), kv.version());
+        }
+    }
+
+    /** The same revision in both ranges of one transaction. */
+    private void readInTxn(long requestedRevision) {
+        Command.Op rangeOp = op(range("k", "l").at(requestedRevision).build());
+        Command.Op getOp = op(get("k3").at(requestedRevision).build());
+        Result.Txn result = state.txn(txn(List.of(), List.of(rangeOp, getOp), List.of()));
+        RangeResult first = ((Result.RangeOpResult) result.results().get(0)).range();
+        RangeResult second = ((Result.RangeOpResult) result.results().get(1)).range();
+        assertAtomic(first, requestedRevision > 0 ? requestedRevision : first.revision());
+        assertEquals(first.revision(), second.revision());
+        assertEquals(first.kvs().isEmpty(), second.kvs().isEmpty());
+        if (!first.kvs().isEmpty()) {
+            assertEquals(first.kvs().get(3).modRevision(), second.kvs().getFirst().modRevision());
+        }
+    }
+
+    private void count(long requestedRevision) {
+        long count = state.range(range("k", "l").at(requestedRevision).countOnly().build()).count();
+        assertTrue(count == 0 || count == KEYS, "counted " + count);
+        long limited =
+                state.range(
+                                new Requests.QueryBuilder()
+                                        .key("k")
+                                        .end("l")
+                                        .at(requestedRevision)
+                                        .limit(3)
+                                        .build())
+                        .count();
+        assertTrue(limited == 0 || limited == KEYS, "counted " + limited);
+    }
+
+    /** Twice the same pair of revisions gives twice the same hash. */
+    private void hash(long requestedRevision) {
+        KvHash first = state.hashKv(requestedRevision);
+        if (requestedRevision == 0) return;
+        KvHash second = state.hashKv(requestedRevision);
+        if (first.compactRevision() == second.compactRevision()) {
+            assertEquals(first.hash(), second.hash());
+        }
+    }
+}

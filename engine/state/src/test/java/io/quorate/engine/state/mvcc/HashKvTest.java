@@ -1,0 +1,178 @@
+package io.quorate.engine.state.mvcc;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.engine.state.Requests;
+import io.quorate.engine.state.StateMachineFixture;
+import io.quorate.engine.state.StoreHash;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+
+/** The numbers are those that etcd 3.7.3 gave for the same commands. */
+class HashKvTest {
+    private final StateMachineFixture fixture = new StateMachineFixture();
+
+    @AfterEach
+    void close() {
+        fixture.close();
+    }
+
+    private void assertHash(
+            long hash, long compactRevision, long hashRevision, long requestedRevision) {
+        KvHash actual = fixture.state.hashKv(requestedRevision);
+        assertEquals(hash, Integer.toUnsignedLong(actual.hash()));
+        assertEquals(compactRevision, actual.compactRevision());
+        assertEquals(hashRevision, actual.hashRevision());
+        assertEquals(fixture.state.revision(), actual.revision());
+    }
+
+    @Test
+    @Tag("SE-14")
+    @Tag("SE-10")
+    void hashesMatchEtcd() {
+        assertHash(1084519789L, -1, 1, 0);
+        fixture.put("a", "1");
+        fixture.put("b", "2");
+        assertHash(1827592406L, -1, 3, 0);
+        fixture.put("a", "3");
+        fixture.delete("b");
+        assertHash(1125682900L, -1, 5, 0);
+        assertHash(1827592406L, -1, 3, 3);
+        fixture.compact(5);
+        assertHash(3184071396L, 5, 5, 0);
+        fixture.finishCompaction();
+        assertHash(3184071396L, 5, 5, 0);
+        fixture.put("c", "1");
+        fixture.put("c", "2");
+        fixture.delete("c");
+        fixture.compact(8);
+        fixture.finishCompaction();
+        assertHash(3184071396L, 8, 8, 0);
+        fixture.put("d", "1");
+        assertHash(1616693441L, 8, 9, 0);
+        fixture.restart();
+        assertHash(1616693441L, 8, 9, 0);
+    }
+
+    @Test
+    @Tag("SE-67")
+    @Tag("MA-12")
+    void compactionHashIsCached() {
+        fixture.put("a", "1");
+        fixture.put("b", "2");
+        fixture.put("a", "3");
+        fixture.delete("b");
+        fixture.compact(5);
+        fixture.finishCompaction();
+        assertHash(1125682900L, -1, 5, 5);
+        assertHash(3184071396L, 5, 5, 0);
+        fixture.put("c", "1");
+        fixture.put("c", "2");
+        fixture.delete("c");
+        fixture.compact(8);
+        fixture.finishCompaction();
+        assertHash(1270076687L, 5, 8, 8);
+        assertHash(3184071396L, 8, 8, 0);
+        assertHash(1125682900L, -1, 5, 5);
+        fixture.put("d", "1");
+        fixture.apply(Requests.delete("a", "z"));
+        fixture.put("e", "1");
+        fixture.compact(10);
+        fixture.finishCompaction();
+        assertHash(3825190130L, 8, 10, 10);
+        assertHash(2315740253L, 10, 11, 11);
+        fixture.delete("e");
+        fixture.compact(12);
+        fixture.finishCompaction();
+        assertHash(276972710L, 10, 12, 12);
+        assertHash(1084519789L, 12, 12, 0);
+        assertEquals(
+                List.of(5L, 8L, 10L, 12L),
+                fixture.state.compactionHashes().stream().map(KvHash::hashRevision).toList());
+    }
+
+    @Test
+    @Tag("MA-12")
+    void negativeRevisionHashesNoRecords() {
+        fixture.put("a", "1");
+        fixture.compact(2);
+        assertHash(1084519789L, 2, -5, -5);
+    }
+
+    @Test
+    @Tag("SE-67")
+    void onlyLastTenCompactionHashesAreKept() {
+        for (int i = 0; i < 12; i++) {
+            fixture.put("a", "1");
+            fixture.compact(fixture.state.revision());
+            fixture.finishCompaction();
+        }
+        assertEquals(
+                List.of(4L, 5L, 6L, 7L, 8L, 9L, 10L, 11L, 12L, 13L),
+                fixture.state.compactionHashes().stream().map(KvHash::hashRevision).toList());
+    }
+
+    /** What the unfinished one left behind would be in the hash of this member alone. */
+    @Test
+    @Tag("SE-67")
+    void compactionDuringUnfinishedCompactionHasNoHash() {
+        for (int i = 0; i < 9; i++) fixture.put("a", "1");
+        fixture.compact(5);
+        fixture.commit();
+        fixture.state.compactStep(1);
+        fixture.compact(8);
+        fixture.finishCompaction();
+        assertEquals(
+                List.of(5L),
+                fixture.state.compactionHashes().stream().map(KvHash::hashRevision).toList());
+
+        fixture.compact(9);
+        fixture.restart();
+        fixture.finishCompaction();
+        assertEquals(List.of(), fixture.state.compactionHashes());
+        fixture.compact(10);
+        fixture.finishCompaction();
+        assertEquals(
+                List.of(10L),
+                fixture.state.compactionHashes().stream().map(KvHash::hashRevision).toList());
+    }
+
+    @Test
+    @Tag("MA-11")
+    void storeHashCoversAlarmsButNotMemberLocalMeta() {
+        fixture.put("a", "1");
+        fixture.commit();
+        StoreHash before = fixture.state.hash();
+        assertEquals(new StoreHash(before.hash(), 2), before);
+        fixture.state.putMeta("term", new byte[] {1});
+        fixture.commit();
+        assertEquals(before, fixture.state.hash());
+        fixture.apply(new Command.RaiseAlarm(new Alarm(1, Alarm.NOSPACE)));
+        fixture.commit();
+        assertNotEquals(before, fixture.state.hash());
+    }
+
+    @Test
+    void rejectsCompactedOrFutureRevision() {
+        fixture.put("a", "1");
+        fixture.put("a", "2");
+        fixture.compact(3);
+        assertError(EtcdError.COMPACTED, 2);
+        assertError(EtcdError.FUTURE_REVISION, 4);
+    }
+
+    private void assertError(EtcdError error, long revision) {
+        var rejected = assertThrows(EtcdException.class, () -> fixture.state.hashKv(revision));
+        assertEquals(error, rejected.error());
+    }
+}

@@ -1,0 +1,283 @@
+package io.quorate.engine.state.mvcc;
+
+import static io.quorate.engine.state.Requests.all;
+import static io.quorate.engine.state.Requests.bytes;
+import static io.quorate.engine.state.Requests.delete;
+import static io.quorate.engine.state.Requests.get;
+import static io.quorate.engine.state.Requests.range;
+import static io.quorate.engine.state.Requests.text;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.state.Requests;
+import io.quorate.engine.state.StateMachineFixture;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.RangeQuery.Order;
+import io.quorate.engine.state.model.RangeQuery.SortTarget;
+import io.quorate.engine.state.model.RangeResult;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Put, get, delete and what they answer. */
+class KvOperationsTest {
+    private final StateMachineFixture fixture = new StateMachineFixture();
+
+    @AfterEach
+    void close() {
+        fixture.close();
+    }
+
+    @Test
+    @Tag("SE-01")
+    @Tag("SE-02")
+    @Tag("SE-03")
+    @Tag("SE-04")
+    @Tag("SE-06")
+    @Tag("SE-09")
+    void versionIncreasesUntilKeyIsDeleted() {
+        assertEquals(1, fixture.state.revision());
+        assertEquals(2, fixture.put("a", "1").revision());
+        assertEquals(3, fixture.put("a", "1").revision());
+        assertKv("a", "1", 2, 3, 2, fixture.range(get("a")));
+        fixture.delete("a");
+        fixture.put("a", "2");
+        assertKv("a", "2", 5, 5, 1, fixture.range(get("a")));
+    }
+
+    private static void assertKv(
+            String key,
+            String value,
+            long created,
+            long modified,
+            long version,
+            RangeResult result) {
+        KeyValue kv = result.kvs().getFirst();
+        assertEquals(key, text(kv.key()));
+        assertEquals(value, text(kv.value()));
+        assertEquals(created, kv.createRevision());
+        assertEquals(modified, kv.modRevision());
+        assertEquals(version, kv.version());
+        assertEquals(0, kv.lease());
+    }
+
+    @Test
+    @Tag("KV-37")
+    void putReturnsPreviousKeyValue() {
+        Command.Put put = new Command.Put(bytes("a"), bytes("1"), 0, true, false, false);
+        assertNull(((Result.Put) fixture.apply(put)).previous());
+        assertEquals("1", text(((Result.Put) fixture.apply(put)).previous().value()));
+    }
+
+    @Test
+    @Tag("KV-33")
+    @Tag("ER-02")
+    void putWithIgnoreValueKeepsValue() {
+        Command.Put keep = new Command.Put(bytes("a"), new byte[0], 0, false, true, false);
+        fixture.assertRejected(EtcdError.KEY_NOT_FOUND, keep);
+        fixture.put("a", "1");
+        fixture.apply(keep);
+        assertKv("a", "1", 2, 3, 2, fixture.range(get("a")));
+    }
+
+    @Test
+    @Tag("KV-34")
+    void putWithIgnoreLeaseRequiresExistingKey() {
+        Command.Put keep = new Command.Put(bytes("a"), bytes("2"), 0, false, false, true);
+        fixture.assertRejected(EtcdError.KEY_NOT_FOUND, keep);
+        fixture.put("a", "1");
+        fixture.apply(keep);
+        assertKv("a", "2", 2, 3, 2, fixture.range(get("a")));
+    }
+
+    @Test
+    @Tag("KV-35")
+    @Tag("ER-12")
+    void putWithUnknownLeaseIsRejected() {
+        fixture.assertRejected(
+                EtcdError.LEASE_NOT_FOUND,
+                new Command.Put(bytes("a"), bytes("1"), 77, false, false, false));
+    }
+
+    @Test
+    @Tag("KV-38")
+    @Tag("KV-39")
+    @Tag("SE-05")
+    void deleteRangeUsesOneRevision() {
+        for (String key : "a b c d".split(" ")) fixture.put(key, key);
+        assertEquals(
+                new Result.DeleteRange(5, 0, java.util.List.of()), fixture.apply(delete("x", "z")));
+        var delete = new Command.DeleteRange(bytes("b"), bytes("d"), true);
+        Result.DeleteRange result = (Result.DeleteRange) fixture.apply(delete);
+        assertEquals(6, result.revision());
+        assertEquals(2, result.deleted());
+        assertEquals("b", text(result.previous().get(0).value()));
+        assertEquals("c", text(result.previous().get(1).value()));
+        assertEquals("a=a d=d", fixture.content(0));
+        assertEquals("a=a b=b c=c d=d", fixture.content(5));
+    }
+
+    @Test
+    @Tag("KV-04")
+    @Tag("KV-05")
+    @Tag("KV-06")
+    @Tag("KV-07")
+    void rangesAreHalfOpenAndZeroEndIsUnbounded() {
+        for (String key : "a b ba c".split(" ")) fixture.put(key, key);
+        assertEquals("b", fixture.keys(get("b")));
+        assertEquals("b ba c", fixture.keys(range("b", "\0")));
+        assertEquals("a b ba c", fixture.keys(all()));
+        assertEquals("b ba", fixture.keys(range("b", "c")));
+        assertEquals("", fixture.keys(range("c", "b")));
+        assertEquals("", fixture.keys(range("b", "b")));
+        assertEquals(0, fixture.range(range("c", "b")).count());
+    }
+
+    @Test
+    @Tag("KV-09")
+    @Tag("KV-10")
+    @Tag("KV-11")
+    @Tag("KV-12")
+    void limitTruncatesResultButNotCount() {
+        for (String key : "a b c d".split(" ")) fixture.put(key, key);
+        RangeResult limited = fixture.range(all().limit(2));
+        assertEquals("a b", fixture.keys(all().limit(2)));
+        assertTrue(limited.more());
+        assertEquals(4, limited.count());
+        assertFalse(fixture.range(all().limit(4)).more());
+        assertEquals(4, fixture.range(all().limit(-1)).kvs().size());
+        assertEquals(4, fixture.range(all().limit(Long.MAX_VALUE)).kvs().size());
+        RangeResult counted = fixture.range(all().limit(2).countOnly());
+        assertEquals(0, counted.kvs().size());
+        assertEquals(4, counted.count());
+        assertFalse(counted.more());
+        RangeResult past = fixture.range(all().limit(1).at(3));
+        assertTrue(past.more());
+        assertEquals(2, past.count());
+    }
+
+    @Test
+    @Tag("KV-13")
+    void keysOnlyOmitsValues() {
+        fixture.put("a", "1");
+        fixture.put("a", "2");
+        KeyValue kv = fixture.range(get("a").keysOnly()).kvs().getFirst();
+        assertEquals(0, kv.value().length);
+        assertEquals(2, kv.createRevision());
+        assertEquals(3, kv.modRevision());
+        assertEquals(2, kv.version());
+        Requests.QueryBuilder byValue = all().keysOnly().sort(SortTarget.VALUE, Order.DESCEND);
+        assertEquals(0, fixture.range(byValue).kvs().getFirst().value().length);
+    }
+
+    @Test
+    @Tag("KV-14")
+    @Tag("KV-15")
+    @Tag("SE-17")
+    void sortsByEveryTarget() {
+        fixture.put("c", "2");
+        fixture.put("b", "3");
+        fixture.put("a", "1");
+        fixture.put("b", "3");
+        assertEquals("c b a", fixture.keys(all().sort(SortTarget.KEY, Order.DESCEND)));
+        assertEquals("c b", fixture.keys(all().sort(SortTarget.KEY, Order.DESCEND).limit(2)));
+        assertEquals("a c b", fixture.keys(all().sort(SortTarget.VERSION, Order.NONE)));
+        assertEquals("b a c", fixture.keys(all().sort(SortTarget.VERSION, Order.DESCEND)));
+        assertEquals("c b a", fixture.keys(all().sort(SortTarget.CREATE, Order.ASCEND)));
+        assertEquals("a", fixture.keys(all().sort(SortTarget.CREATE, Order.DESCEND).limit(1)));
+        assertEquals("c a b", fixture.keys(all().sort(SortTarget.MOD, Order.ASCEND)));
+        assertEquals("a c b", fixture.keys(all().sort(SortTarget.VALUE, Order.ASCEND)));
+        assertEquals("b c", fixture.keys(all().sort(SortTarget.VALUE, Order.DESCEND).limit(2)));
+    }
+
+    @Test
+    @Tag("KV-14")
+    void limitAppliesBeforeSortWhenOrderIsNone() {
+        fixture.put("c", "1");
+        fixture.put("b", "1");
+        fixture.put("a", "1");
+        assertEquals("b", fixture.keys(all().sort(SortTarget.CREATE, Order.NONE).limit(1)));
+        assertEquals("c", fixture.keys(all().sort(SortTarget.CREATE, Order.ASCEND).limit(1)));
+    }
+
+    @Test
+    @Tag("KV-16")
+    void revisionFiltersApplyBeforeLimit() {
+        for (String key : "a b c d".split(" ")) fixture.put(key, key);
+        fixture.put("a", "2");
+        assertEquals("a d", fixture.keys(all().mod(5, 0)));
+        assertEquals("b c", fixture.keys(all().mod(0, 4)));
+        assertEquals("a b", fixture.keys(all().create(0, 3)));
+        assertEquals("c", fixture.keys(all().create(4, 4)));
+        assertEquals("c", fixture.keys(all().mod(4, 0).create(3, 4)));
+        RangeResult limited = fixture.range(all().create(3, 0).limit(1));
+        assertTrue(limited.more());
+        assertEquals(4, limited.count());
+        assertEquals("b", text(limited.kvs().getFirst().key()));
+    }
+
+    @Test
+    @Tag("KV-17")
+    @Tag("KV-18")
+    @Tag("KV-20")
+    @Tag("ER-10")
+    void readsPastRevisionsAndRejectsFutureOnes() {
+        fixture.put("a", "1");
+        fixture.put("a", "2");
+        assertEquals("a=1", fixture.content(2));
+        assertEquals("", fixture.content(1));
+        assertEquals("a=2", fixture.content(-5));
+        assertEquals(3, fixture.range(all().at(2)).revision());
+        fixture.assertRejected(EtcdError.FUTURE_REVISION, all().at(4));
+        fixture.assertRejected(EtcdError.FUTURE_REVISION, get("b").at(4).countOnly());
+    }
+
+    @Test
+    @Tag("SE-15")
+    @Tag("SE-16")
+    void storesArbitraryBytes() {
+        byte[] key = {0, (byte) 0xff, 'x', (byte) 0x80};
+        byte[] value = {(byte) 0xc3, 0x28, 0, (byte) 0xff};
+        fixture.apply(new Command.Put(key, value, 0, false, false, false));
+        fixture.put("empty", "");
+        fixture.restart();
+        KeyValue kv = fixture.state.range(RangeQuery.single(key)).kvs().getFirst();
+        assertArrayEquals(key, kv.key());
+        assertArrayEquals(value, kv.value());
+        assertEquals(0, fixture.range(get("empty")).kvs().getFirst().value().length);
+    }
+
+    @Test
+    void crashDiscardsUncommittedChanges() {
+        fixture.put("a", "1");
+        fixture.commit();
+        fixture.put("a", "2");
+        fixture.crash();
+        assertEquals("a=1", fixture.content(0));
+        assertEquals(1, fixture.state.applied().index());
+        assertEquals(2, fixture.state.revision());
+    }
+
+    @Test
+    void commitCanBeRetriedAfterFullDisk() {
+        fixture.put("a", "1");
+        fixture.store.failCommits(true);
+        assertThrows(
+                io.quorate.spi.storage.StorageException.NoSpaceException.class,
+                () -> fixture.commit());
+        assertEquals("a=1", fixture.content(0));
+        fixture.store.failCommits(false);
+        fixture.restart();
+        assertEquals("a=1", fixture.content(0));
+    }
+}

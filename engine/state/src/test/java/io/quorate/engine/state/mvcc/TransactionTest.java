@@ -1,0 +1,305 @@
+package io.quorate.engine.state.mvcc;
+
+import static io.quorate.engine.state.Requests.NONE;
+import static io.quorate.engine.state.Requests.all;
+import static io.quorate.engine.state.Requests.bytes;
+import static io.quorate.engine.state.Requests.compare;
+import static io.quorate.engine.state.Requests.compareValue;
+import static io.quorate.engine.state.Requests.delete;
+import static io.quorate.engine.state.Requests.get;
+import static io.quorate.engine.state.Requests.op;
+import static io.quorate.engine.state.Requests.put;
+import static io.quorate.engine.state.Requests.txn;
+import static io.quorate.engine.state.command.Command.Relation.EQUAL;
+import static io.quorate.engine.state.command.Command.Relation.GREATER;
+import static io.quorate.engine.state.command.Command.Relation.LESS;
+import static io.quorate.engine.state.command.Command.Relation.NOT_EQUAL;
+import static io.quorate.engine.state.command.Command.Target.CREATE;
+import static io.quorate.engine.state.command.Command.Target.LEASE;
+import static io.quorate.engine.state.command.Command.Target.MOD;
+import static io.quorate.engine.state.command.Command.Target.VALUE;
+import static io.quorate.engine.state.command.Command.Target.VERSION;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.state.DeepToString;
+import io.quorate.engine.state.StateMachineFixture;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.RequestValidator;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.state.schema.RevisionKey;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.Arrays;
+import java.util.List;
+
+/** Transactions: which branch, what is seen inside, what is left after. */
+class TransactionTest {
+    private static final List<Command.Op> NO_OPS = List.of();
+
+    private final StateMachineFixture fixture = new StateMachineFixture();
+
+    @AfterEach
+    void close() {
+        fixture.close();
+    }
+
+    private boolean succeeds(Command.Compare... compares) {
+        return fixture.txn(txn(List.of(compares), NO_OPS, NO_OPS)).succeeded();
+    }
+
+    @Test
+    @Tag("TX-09")
+    @Tag("TX-10")
+    void comparesSupportAllTargets() {
+        fixture.put("a", "1");
+        fixture.put("a", "5");
+        assertTrue(succeeds(compare("a", VERSION, EQUAL, 2)));
+        assertTrue(succeeds(compare("a", CREATE, LESS, 3)));
+        assertTrue(succeeds(compare("a", MOD, GREATER, 2)));
+        assertTrue(succeeds(compare("a", LEASE, EQUAL, 0)));
+        assertTrue(succeeds(compareValue("a", GREATER, "4")));
+        assertTrue(succeeds(compareValue("a", NOT_EQUAL, "")));
+        assertFalse(succeeds(compare("a", MOD, EQUAL, 2)));
+        assertFalse(succeeds(compare("a", VERSION, EQUAL, 2), compareValue("a", EQUAL, "1")));
+    }
+
+    @Test
+    @Tag("TX-11")
+    void missingKeyComparesAsZeroAndFailsValueCompares() {
+        assertTrue(succeeds(compare("a", VERSION, EQUAL, 0)));
+        assertTrue(succeeds(compare("a", CREATE, LESS, 1)));
+        assertFalse(succeeds(compare("a", MOD, GREATER, 0)));
+        assertTrue(succeeds(compare("a", LEASE, EQUAL, 0)));
+        for (Command.Relation relation : Command.Relation.values()) {
+            assertFalse(succeeds(compareValue("a", relation, "")));
+        }
+    }
+
+    @Test
+    @Tag("TX-12")
+    void rangeCompareMustHoldForAllKeys() {
+        fixture.put("a", "1");
+        fixture.put("b", "1");
+        assertTrue(succeeds(new Command.Compare(bytes("a"), bytes("c"), VERSION, EQUAL, 1, NONE)));
+        assertFalse(succeeds(new Command.Compare(bytes("a"), bytes("c"), MOD, LESS, 3, NONE)));
+        assertTrue(succeeds(new Command.Compare(bytes("x"), bytes("z"), MOD, LESS, 3, NONE)));
+        assertFalse(succeeds(new Command.Compare(bytes("x"), bytes("z"), VALUE, EQUAL, 0, NONE)));
+    }
+
+    @Test
+    @Tag("TX-17")
+    @Tag("TX-23")
+    @Tag("SE-07")
+    @Tag("SE-09")
+    void allChangesShareOneRevision() {
+        fixture.put("c", "1");
+        Result.Txn result =
+                fixture.txn(
+                        txn(
+                                List.of(),
+                                List.of(op(put("a", "1")), op(delete("c")), op(put("b", "2"))),
+                                NO_OPS));
+        assertTrue(result.succeeded());
+        assertEquals(3, result.revision());
+        assertEquals(3, fixture.state.revision());
+        assertInstanceOf(Result.PutOpResult.class, result.results().get(0));
+        assertInstanceOf(Result.DeleteRangeOpResult.class, result.results().get(1));
+        assertInstanceOf(Result.PutOpResult.class, result.results().get(2));
+        assertEquals("a=1 b=2", fixture.content(0));
+        assertEquals("c=1", fixture.content(2));
+    }
+
+    @Test
+    @Tag("TX-16")
+    @Tag("TX-19")
+    void rangeSeesEarlierWritesOfSameTxn() {
+        Command.Txn inner = txn(List.of(), List.of(op(put("b", "2")), op(all().build())), NO_OPS);
+        Result.Txn result =
+                fixture.txn(
+                        txn(
+                                List.of(),
+                                List.of(
+                                        op(all().build()),
+                                        op(put("a", "1")),
+                                        op(all().build()),
+                                        op(inner),
+                                        op(all().countOnly().build())),
+                                NO_OPS));
+        RangeResult before = ((Result.RangeOpResult) result.results().get(0)).range();
+        assertEquals(0, before.kvs().size());
+        assertEquals(1, before.revision());
+        RangeResult after = ((Result.RangeOpResult) result.results().get(2)).range();
+        assertEquals(1, after.kvs().size());
+        assertEquals(2, after.revision());
+        Result.Txn nested = ((Result.TxnOpResult) result.results().get(3)).txn();
+        assertEquals(0, nested.revision());
+        assertEquals(2, ((Result.RangeOpResult) nested.results().get(1)).range().kvs().size());
+        assertEquals(2, ((Result.RangeOpResult) result.results().get(4)).range().count());
+    }
+
+    @Test
+    @Tag("TX-15")
+    void nestedComparesUseStateBeforeOuterTxn() {
+        Command.Txn inner =
+                txn(
+                        List.of(compare("a", VERSION, EQUAL, 0)),
+                        List.of(op(put("b", "a was missing"))),
+                        List.of(op(put("b", "a was there"))));
+        fixture.txn(txn(List.of(), List.of(op(put("a", "1")), op(inner)), NO_OPS));
+        assertEquals("a=1 b=a was missing", fixture.content(0));
+    }
+
+    @Test
+    @Tag("TX-20")
+    void failedOperationAbortsWholeTxn() {
+        fixture.put("a", "1");
+        var ignoreValuePut = new Command.Put(bytes("missing"), NONE, 0, false, true, false);
+        var leased = new Command.Put(bytes("b"), NONE, 9, false, false, false);
+        Command.Txn inner = txn(List.of(), List.of(op(put("c", "1")), op(leased)), NO_OPS);
+        fixture.assertRejected(
+                EtcdError.KEY_NOT_FOUND,
+                txn(List.of(), List.of(op(put("a", "2")), op(ignoreValuePut)), NO_OPS));
+        fixture.assertRejected(
+                EtcdError.LEASE_NOT_FOUND,
+                txn(List.of(), List.of(op(put("a", "2")), op(inner)), NO_OPS));
+        fixture.restart();
+        assertEquals("a=1", fixture.content(0));
+        assertEquals(1, fixture.store.recordCount(Keyspaces.KEY));
+    }
+
+    @Test
+    @Tag("TX-21")
+    @Tag("T11")
+    void rangeAtInvalidRevisionAbortsWholeTxn() {
+        for (int i = 0; i < 4; i++) fixture.put("a", "" + i);
+        fixture.compact(4);
+        Command.Compare neverTrue = compare("a", VERSION, EQUAL, 99);
+        for (long revision : new long[] {3, 6, -1}) {
+            EtcdError error = revision > 5 ? EtcdError.FUTURE_REVISION : EtcdError.COMPACTED;
+            List<Command.Op> ops = List.of(op(put("b", "1")), op(get("a").at(revision).build()));
+            Command.Txn bad = txn(List.of(), ops, NO_OPS);
+            fixture.assertRejected(error, bad);
+            fixture.assertRejected(error, txn(List.of(neverTrue), NO_OPS, ops));
+            fixture.assertRejected(
+                    error, txn(List.of(), List.of(op(put("c", "1")), op(bad)), NO_OPS));
+        }
+        assertEquals(5, fixture.state.revision());
+        assertTrue(
+                fixture.txn(txn(List.of(), List.of(op(get("a").at(4).build())), NO_OPS))
+                        .succeeded());
+    }
+
+    @Test
+    @Tag("TX-25")
+    void emptyTxnSucceedsWithoutNewRevision() {
+        assertTrue(succeeds());
+        assertEquals(1, fixture.state.revision());
+    }
+
+    @Test
+    @Tag("TX-18")
+    @Tag("TX-22")
+    void txnOfRangesIsServedAsRead() {
+        fixture.put("a", "1");
+        Command.Txn read =
+                txn(
+                        List.of(compareValue("a", EQUAL, "2")),
+                        NO_OPS,
+                        List.of(op(get("a").build()), op(get("b").build())));
+        assertTrue(RequestValidator.isReadOnly(read));
+        Result.Txn result = fixture.state.txn(read);
+        assertFalse(result.succeeded());
+        assertEquals(2, result.revision());
+        assertEquals(2, result.results().size());
+        assertEquals(DeepToString.of(result), DeepToString.of(fixture.txn(read)));
+
+        Command.Txn future = txn(List.of(), List.of(op(get("a").at(9).build())), NO_OPS);
+        assertThrows(EtcdException.class, () -> fixture.state.txn(future));
+        Command.Txn nested = txn(List.of(), List.of(op(read)), NO_OPS);
+        assertFalse(RequestValidator.isReadOnly(nested));
+        assertFalse(RequestValidator.isReadOnly(txn(List.of(), NO_OPS, List.of(op(delete("a"))))));
+        assertThrows(IllegalArgumentException.class, () -> fixture.state.txn(nested));
+    }
+
+    @Test
+    @Tag("TX-27")
+    void kubernetesUpdateSucceedsOrReturnsCurrentValue() {
+        fixture.put("pod", "1");
+        assertTrue(update(2, "2").succeeded());
+        Result.Txn conflict = update(2, "3");
+        assertFalse(conflict.succeeded());
+        RangeResult current = ((Result.RangeOpResult) conflict.results().getFirst()).range();
+        assertEquals(3, current.kvs().getFirst().modRevision());
+        assertEquals(3, conflict.revision());
+    }
+
+    private Result.Txn update(long expected, String value) {
+        return fixture.txn(
+                txn(
+                        List.of(compare("pod", MOD, EQUAL, expected)),
+                        List.of(op(put("pod", value))),
+                        List.of(op(get("pod").build()))));
+    }
+
+    @Test
+    @Tag("TX-24")
+    void allowsPutAfterUnboundedDelete() {
+        // etcd's overlap check takes the end "\0" literally, so this passes there too.
+        fixture.put("a", "1");
+        fixture.put("b", "1");
+        Command.DeleteRange fromA = delete("a", "\0");
+        fixture.txn(txn(List.of(), List.of(op(fromA), op(put("a", "2"))), NO_OPS));
+        assertEquals("a=2", fixture.content(0));
+        assertEquals("a=2", fixture.content(4));
+        KeyValue recreated = fixture.range(get("a")).kvs().getFirst();
+        assertEquals(1, recreated.version());
+        assertEquals(4, recreated.createRevision());
+        var ignoreValuePut = new Command.Put(bytes("a"), NONE, 0, false, true, false);
+        fixture.assertRejected(
+                EtcdError.KEY_NOT_FOUND,
+                txn(List.of(), List.of(op(fromA), op(ignoreValuePut)), NO_OPS));
+        fixture.compact(4);
+        fixture.finishCompaction();
+        fixture.restart();
+        assertEquals("a=2", fixture.content(4));
+    }
+
+    @Test
+    @Tag("TX-05")
+    void allowsDeleteOfKeyPutByEarlierNestedTxn() {
+        Command.Txn puts = txn(List.of(), List.of(op(put("a", "1"))), NO_OPS);
+        Command.Txn deletes = txn(List.of(), List.of(op(delete("a"))), NO_OPS);
+        fixture.txn(txn(List.of(), List.of(op(puts), op(deletes)), NO_OPS));
+        assertEquals("", fixture.content(2));
+        assertEquals(2, fixture.state.revision());
+        fixture.restart();
+        assertEquals("", fixture.content(2));
+        assertEquals("", fixture.content(1));
+        assertEquals(List.of(0L, 1L), subRevisions());
+    }
+
+    /** Sub revisions of all rows, in order. */
+    private List<Long> subRevisions() {
+        try (var view = fixture.store.view();
+                var cursor = view.cursor(Keyspaces.KEY, null, null, false)) {
+            Long[] subRevisions = new Long[fixture.store.recordCount(Keyspaces.KEY)];
+            for (int i = 0; cursor.next(); i++) {
+                subRevisions[i] = RevisionKey.subRevision(cursor.key());
+            }
+            return Arrays.asList(subRevisions);
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package io.quorate.engine.state.watch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.List;
+
+class EventHistoryTest {
+    private final EventHistory history = new EventHistory(0, 0);
+    private final List<EventHistory.Node> nodes = new ArrayList<>();
+
+    private void append(long from, long to) {
+        if (nodes.isEmpty()) nodes.add(history.oldest());
+        for (long revision = from; revision <= to; revision++) {
+            history.append(revision, List.of());
+            nodes.add(history.newest());
+        }
+    }
+
+    @Test
+    void evictedNodesAreUnlinked() {
+        append(1, 5);
+        history.committed();
+        assertEquals(5, history.oldest().revision);
+        for (EventHistory.Node node : nodes) assertNull(node.next);
+        append(6, 6);
+        assertSame(history.newest(), nodes.get(5).next);
+    }
+
+    @Test
+    void retainedRevisionsStayLinkedUntilReleased() {
+        append(1, 5);
+        history.retainAfter(3);
+        history.committed();
+        assertEquals(3, history.oldest().revision);
+        assertNull(nodes.get(2).next);
+        assertSame(nodes.get(4), nodes.get(3).next);
+        history.retainAfter(Long.MAX_VALUE);
+        history.committed();
+        assertEquals(5, history.oldest().revision);
+        assertNull(nodes.get(3).next);
+    }
+}

@@ -1,0 +1,95 @@
+package io.quorate.engine.state.watch;
+
+import static io.quorate.engine.state.Requests.bytes;
+
+import io.quorate.engine.state.Requests;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.schema.KeyValueCodec;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** A stream whose messages can be read as short texts. */
+final class WatchClient implements AutoCloseable {
+    final WatchStream stream;
+    private int wakeups;
+
+    WatchClient(StateMachine state) {
+        stream = state.watches().streamCount(() -> wakeups++);
+    }
+
+    long watch(String key, long start) {
+        return stream.create(0, WatchQuery.key(bytes(key), start));
+    }
+
+    long watch(String key, String end, long start) {
+        return stream.create(0, WatchQuery.range(bytes(key), bytes(end), start));
+    }
+
+    /** How often the reader was woken since the last call. */
+    int takeWakeupCount() {
+        int count = wakeups;
+        wakeups = 0;
+        return count;
+    }
+
+    List<WatchMessage> drain() {
+        List<WatchMessage> messages = new ArrayList<>();
+        for (WatchMessage m = stream.next(); m != null; m = stream.next()) messages.add(m);
+        return messages;
+    }
+
+    /** All that is there to read, such as {@code created 0 @1 | 0 @2: put a=1 2}. */
+    String read() {
+        return drain().stream().map(WatchClient::format).collect(Collectors.joining(" | "));
+    }
+
+    static String format(WatchMessage message) {
+        return switch (message) {
+            case WatchMessage.Created(var id, var revision, var query) ->
+                    "created " + id + " @" + revision;
+            case WatchMessage.Rejected(var revision, var reason) ->
+                    "refused @" + revision + " " + reason;
+            case WatchMessage.Events events ->
+                    events.watchId()
+                            + " @"
+                            + events.revision()
+                            + ": "
+                            + events.events().stream()
+                                    .map(event -> format(event, events.prevKv()))
+                                    .collect(Collectors.joining(", "));
+            case WatchMessage.Progress(var id, var revision) -> "progress " + id + " @" + revision;
+            case WatchMessage.Canceled(var id, var revision) -> "canceled " + id + " @" + revision;
+            case WatchMessage.Compacted(var id, var revision) -> "compacted " + id + " " + revision;
+            case WatchMessage.Closed closed -> "closed";
+        };
+    }
+
+    private static String format(WatchEvent event, boolean withPrevious) {
+        KeyValue kv = event.decoded();
+        String change =
+                event.isDelete()
+                        ? "del " + Requests.text(kv.key())
+                        : (event.isCreate() ? "new " : "put ")
+                                + Requests.text(kv.key())
+                                + "="
+                                + Requests.text(kv.value());
+        String before = "";
+        if (withPrevious) {
+            byte[] record = event.previousKeyValue();
+            before =
+                    " was "
+                            + (record == null
+                                    ? "nothing"
+                                    : Requests.text(KeyValueCodec.decode(record).value()));
+        }
+        return change + " " + event.revision() + before;
+    }
+
+    @Override
+    public void close() {
+        stream.close();
+    }
+}

@@ -1,0 +1,75 @@
+package io.quorate.engine.state.watch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.engine.state.FakeStateStore;
+import io.quorate.engine.state.Requests;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateOptions;
+import io.quorate.spi.storage.LogPosition;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayDeque;
+import java.util.Queue;
+
+/** Which thread hands events to watches. The dispatcher runs only when a test lets it. */
+class WatchDispatchTest {
+    private final Queue<Runnable> dispatcher = new ArrayDeque<>();
+    private final StateMachine state =
+            StateMachine.open(new FakeStateStore(), StateOptions.DEFAULT, dispatcher::add);
+
+    @AfterEach
+    void close() {
+        state.close();
+    }
+
+    private WatchClient idleStream(int watches) {
+        WatchClient client = new WatchClient(state);
+        for (int i = 0; i < watches; i++) client.watch("a", 0);
+        client.drain();
+        client.takeWakeupCount();
+        return client;
+    }
+
+    private void put(String value) {
+        state.apply(Requests.put("a", value), new LogPosition(state.applied().index() + 1, 1));
+    }
+
+    @Test
+    void applyThreadDispatchesInlineToSingleStream() {
+        WatchClient single = idleStream(1);
+        put("1");
+        assertEquals(0, dispatcher.size());
+        assertEquals(1, single.takeWakeupCount());
+        assertEquals("0 @2: new a=1 2", single.read());
+    }
+
+    @Test
+    void dispatcherWakesMultipleStreams() {
+        WatchClient first = idleStream(1);
+        WatchClient second = idleStream(1);
+        put("1");
+        assertEquals(0, first.takeWakeupCount() + second.takeWakeupCount());
+
+        dispatcher.remove().run();
+        assertEquals(1, first.takeWakeupCount());
+        assertEquals(1, second.takeWakeupCount());
+    }
+
+    @Test
+    void inlineDispatchDoesNotOvertakeDispatcher() {
+        WatchClient single = idleStream(1);
+        WatchClient manyWatches = idleStream(1_000);
+        put("1");
+        manyWatches.close();
+        put("2");
+        assertEquals("", single.read());
+
+        dispatcher.remove().run();
+        put("3");
+        assertEquals("0 @2: new a=1 2 | 0 @3: put a=2 3 | 0 @4: put a=3 4", single.read());
+        assertEquals(0, dispatcher.size());
+    }
+}

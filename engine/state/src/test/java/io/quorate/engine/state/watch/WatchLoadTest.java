@@ -1,0 +1,411 @@
+package io.quorate.engine.state.watch;
+
+import static io.quorate.engine.state.Requests.bytes;
+import static io.quorate.engine.state.Requests.op;
+import static io.quorate.engine.state.Requests.text;
+import static io.quorate.engine.state.Requests.txn;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.checker.WatchValidator;
+import io.quorate.engine.checker.WatchValidator.Change;
+import io.quorate.engine.checker.WatchValidator.Compacted;
+import io.quorate.engine.checker.WatchValidator.Events;
+import io.quorate.engine.checker.WatchValidator.ObservedEvent;
+import io.quorate.engine.checker.WatchValidator.Progress;
+import io.quorate.engine.checker.WatchValidator.Request;
+import io.quorate.engine.checker.WatchValidator.Response;
+import io.quorate.engine.checker.WatchValidator.Session;
+import io.quorate.engine.state.Requests;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.TestBackend;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.index.KeyRange;
+import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.schema.KeyValueCodec;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StateStore.Durability;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Watches while one thread writes, compacts, crashes and goes on: keys and ranges, filters, starts
+ * in the past and in the future, readers that stop for hundreds of revisions. What each of them saw
+ * is judged by {@link WatchValidator}. A failure prints its seed; {@code -Dquorate.state.seed=N}
+ * makes the same choices again (threads run as they like), {@code -Dquorate.state.writes=N} makes
+ * it longer.
+ */
+class WatchLoadTest {
+    private static final int WRITES = Integer.getInteger("quorate.state.writes", 6000);
+    private static final int READERS = 12;
+    private static final int KEYS = 20;
+    private static final long TIMEOUT_MINUTES = 3;
+
+    private final ExecutorService background = Executors.newSingleThreadExecutor();
+    private final WatchValidator validator = new WatchValidator();
+
+    @TempDir Path directory;
+
+    private TestBackend backend;
+    private StateStore store;
+
+    /** All commands, that of index 1 first: what the store lost in a crash is applied again. */
+    private final List<Command> log = new ArrayList<>();
+
+    /** Guarded by this: the state that runs, null while it is being recovered. */
+    private StateMachine state;
+
+    /** Guarded by this. */
+    private long written = 1;
+
+    /** Guarded by this. */
+    private boolean finished;
+
+    @AfterEach
+    void stop() {
+        background.shutdown();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("T7")
+    @Tag("T10")
+    @Tag("T23")
+    @Tag("WA-19")
+    @Tag("WA-20")
+    @Tag("WA-26")
+    @Tag("WA-33")
+    @Tag("SE-31")
+    void everyWatchReceivesExactlyTheWrittenEvents(TestBackend testBackend) throws Exception {
+        backend = testBackend;
+        long seed = Long.getLong("quorate.state.seed", new Random().nextLong());
+        try {
+            runScenario(new Random(seed));
+        } catch (Exception | AssertionError e) {
+            throw new AssertionError("replay with -Dquorate.state.seed=" + seed, e);
+        }
+    }
+
+    private void runScenario(Random random) throws Exception {
+        store = backend.open(directory, background);
+        setState(open(random));
+        List<Reader> readers = new ArrayList<>();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            List<Future<?>> tasks = new ArrayList<>();
+            for (int i = 0; i < READERS; i++) {
+                Reader reader = new Reader(new Random(random.nextLong()), i % 3 == 0);
+                readers.add(reader);
+                tasks.add(threads.submit((Callable<Void>) reader::readAll));
+            }
+            try {
+                write(random);
+            } finally {
+                finish();
+                for (Reader reader : readers) reader.available.release();
+            }
+            for (Future<?> reader : tasks) reader.get(TIMEOUT_MINUTES, TimeUnit.MINUTES);
+        }
+        int watches = 0;
+        for (Reader reader : readers) {
+            watches += reader.watched.size();
+            assertEquals(List.of(), validator.check(reader.watched, written));
+        }
+        assertTrue(watches >= 2 * READERS, "no watch was made again");
+        assertEquals(0, state.watches().pendingEventCount());
+        state.close();
+        store.close();
+    }
+
+    private StateMachine open(Random random) {
+        StateOptions options = new StateOptions(random.nextInt(5000), random.nextInt(5000));
+        return StateMachine.open(
+                store, options, task -> Thread.ofVirtual().name("dispatch").start(task));
+    }
+
+    private synchronized void setState(StateMachine next) {
+        state = next;
+        notifyAll();
+    }
+
+    private synchronized void recordWritten(long revision) {
+        written = Math.max(written, revision);
+        notifyAll();
+    }
+
+    private synchronized void finish() {
+        finished = true;
+        notifyAll();
+    }
+
+    private synchronized boolean isFinished() {
+        return finished;
+    }
+
+    /** Waits for a state to run other than one that is closed. */
+    private synchronized StateMachine switchState(StateMachine closed) throws InterruptedException {
+        while (state == null || state == closed) wait();
+        return state;
+    }
+
+    private synchronized void awaitWritten(long revision) throws InterruptedException {
+        while (written < revision && !finished) wait();
+    }
+
+    // ---- the writer
+
+    private void write(Random random) {
+        StateMachine machine = state;
+        for (int i = 0; i < WRITES; i++) {
+            long before = machine.revision();
+            apply(machine, command(random, before, machine.compactRevision()));
+            recordWritten(machine.revision());
+            if (random.nextInt(8) == 0) machine.commit(Durability.LAZY).join();
+            if (machine.isCompactionPending() && random.nextInt(4) == 0) {
+                machine.compactStep(1 + random.nextInt(200));
+            }
+            if (random.nextInt(100) == 0) machine.commit(Durability.SYNC).join();
+            if (random.nextInt(WRITES / 4) == 0) machine = crash(machine, random);
+        }
+    }
+
+    private void apply(StateMachine machine, Command command) {
+        List<Change> changes = expectedChanges(machine, command);
+        if (command instanceof Command.Compact(var revision, var physical)) {
+            validator.recordCompaction(revision);
+        }
+        log.add(command);
+        machine.apply(command, new LogPosition(log.size(), 1));
+        if (!changes.isEmpty()) validator.recordWrite(machine.revision(), changes);
+    }
+
+    private StateMachine crash(StateMachine machine, Random random) {
+        switchState(null, machine);
+        store = backend.crash(store, directory, background);
+        StateMachine next = open(random);
+        setState(next);
+        // While the readers are back already: their revisions may still be to come.
+        for (int index = (int) next.applied().index(); index < log.size(); index++) {
+            next.apply(log.get(index), new LogPosition(index + 1, 1));
+        }
+        return next;
+    }
+
+    private void switchState(StateMachine next, StateMachine closed) {
+        setState(next);
+        closed.close();
+    }
+
+    private Command command(Random random, long revision, long compacted) {
+        return switch (random.nextInt(40)) {
+            case 0 -> {
+                long target = revision - random.nextInt(300);
+                yield target > compacted && target > 1
+                        ? Requests.compact(target)
+                        : Requests.put(key(random), "again");
+            }
+            case 1, 2, 3 -> Requests.delete(key(random), key(random) + "~");
+            case 4, 5, 6, 7 -> Requests.delete(key(random));
+            case 8, 9, 10, 11, 12 -> multiKeyTxn(random);
+            default -> Requests.put(key(random), "v" + random.nextInt());
+        };
+    }
+
+    /** A transaction of puts and a delete, of different keys. */
+    private static Command multiKeyTxn(Random random) {
+        List<Command.Op> ops = new ArrayList<>();
+        int first = random.nextInt(KEYS - 5);
+        for (int i = 0; i < 4; i++) {
+            ops.add(op(Requests.put(name(first + i), "t" + random.nextInt())));
+        }
+        ops.add(random.nextInt(5), op(Requests.delete(name(first + 4))));
+        return txn(List.of(), ops, List.of());
+    }
+
+    private static String key(Random random) {
+        return name(random.nextInt(KEYS));
+    }
+
+    private static String name(int key) {
+        return "k%02d".formatted(key);
+    }
+
+    /** What a command is about to change, told by plain reads. */
+    private static List<Change> expectedChanges(StateMachine machine, Command command) {
+        List<Change> changes = new ArrayList<>();
+        switch (command) {
+            case Command.Put put -> changes.add(new Change(text(put.key()), text(put.value())));
+            case Command.DeleteRange delete ->
+                    machine.range(RangeQuery.range(delete.key(), delete.rangeEnd()))
+                            .kvs()
+                            .forEach(kv -> changes.add(new Change(text(kv.key()), null)));
+            case Command.Txn txn -> {
+                for (Command.Op op : txn.success()) {
+                    if (op instanceof Command.PutOp(var put)) {
+                        changes.addAll(expectedChanges(machine, put));
+                    }
+                    if (op instanceof Command.DeleteRangeOp(var delete)) {
+                        changes.addAll(expectedChanges(machine, delete));
+                    }
+                }
+            }
+            default -> {}
+        }
+        return changes;
+    }
+
+    // ---- the readers
+
+    /** One watch, made again whenever it ends. */
+    private final class Reader {
+        private final Random random;
+        private final boolean slow;
+        private final byte[] from;
+        private final byte[] to;
+        private final boolean noPuts;
+        private final boolean noDeletes;
+        private final boolean prevKv;
+        private final Semaphore available = new Semaphore(0);
+        final List<Session> watched = new ArrayList<>();
+        private List<Response> received;
+        private long nextRevision;
+        private boolean ended;
+        private boolean closed;
+        private long progressRevision;
+
+        Reader(Random random, boolean slow) {
+            this.random = random;
+            this.slow = slow;
+            boolean singleKey = random.nextInt(4) == 0;
+            from = bytes(singleKey ? key(random) : "k0");
+            to = singleKey ? Requests.NONE : bytes("k" + (1 + random.nextInt(2)));
+            noPuts = random.nextInt(6) == 0;
+            noDeletes = random.nextInt(6) == 0;
+            prevKv = random.nextBoolean();
+            nextRevision = 1 + random.nextInt(400);
+        }
+
+        Void readAll() throws InterruptedException {
+            StateMachine machine = null;
+            while (!hasSeenAll()) {
+                machine = switchState(closed ? machine : null);
+                read(machine);
+            }
+            return null;
+        }
+
+        private void read(StateMachine machine) throws InterruptedException {
+            KeyRange range = KeyRange.of(from, to);
+            received = new ArrayList<>();
+            watched.add(
+                    new Session(
+                            new Request(
+                                    key -> range.contains(bytes(key)),
+                                    nextRevision,
+                                    !noPuts,
+                                    !noDeletes,
+                                    prevKv),
+                            received));
+            ended = false;
+            closed = false;
+            try (WatchStream stream = machine.watches().streamCount(available::release)) {
+                // Two siblings that are not looked at: their events must not get in the way.
+                stream.create(0, WatchQuery.key(from, 0));
+                stream.create(
+                        7,
+                        new WatchQuery(
+                                from, to, nextRevision, noPuts, noDeletes, prevKv, false, false));
+                while (!ended) {
+                    WatchMessage message = stream.next();
+                    if (message != null) onMessage(message);
+                    else if (hasSeenAll()) ended = true;
+                    else if (isFinished()) stream.requestProgress(7);
+                    else available.acquire();
+                    injectRandomActions(stream, machine);
+                }
+            }
+        }
+
+        /**
+         * By a bookmark or by the last event. A watch that begins behind the last write hears
+         * nothing, not even a bookmark, until it has been reached.
+         */
+        private boolean hasSeenAll() {
+            return isFinished() && Math.max(progressRevision, nextRevision - 1) >= written();
+        }
+
+        private void injectRandomActions(WatchStream stream, StateMachine machine)
+                throws InterruptedException {
+            if (random.nextInt(20) == 0) stream.requestProgress();
+            if (random.nextInt(500) == 0) ended = true;
+            if (slow && random.nextInt(50) == 0) {
+                awaitWritten(machine.revision() + random.nextInt(800));
+            }
+        }
+
+        private void onMessage(WatchMessage message) {
+            switch (message) {
+                case WatchMessage.Events events when events.watchId() == 7 -> {
+                    List<ObservedEvent> observed =
+                            events.events().stream().map(this::toObserved).toList();
+                    received.add(new Events(events.revision(), observed));
+                    nextRevision = observed.getLast().revision() + 1;
+                }
+                case WatchMessage.Progress(var id, var revision) -> {
+                    received.add(new Progress(revision));
+                    nextRevision = Math.max(nextRevision, revision + 1);
+                    progressRevision = revision;
+                }
+                case WatchMessage.Compacted(var id, var revision) when id == 7 -> {
+                    received.add(new Compacted(revision));
+                    nextRevision = revision;
+                    ended = true;
+                }
+                case WatchMessage.Closed closedMessage -> {
+                    ended = true;
+                    closed = true;
+                }
+                case WatchMessage.Created created -> {}
+                case WatchMessage.Events other -> {}
+                case WatchMessage.Compacted other -> {}
+                case WatchMessage.Canceled other -> throw new AssertionError(other);
+                case WatchMessage.Rejected other -> throw new AssertionError(other);
+            }
+        }
+
+        private ObservedEvent toObserved(WatchEvent event) {
+            KeyValue kv = event.decoded();
+            byte[] before = prevKv ? event.previousKeyValue() : null;
+            assertEquals(event.isCreate(), !event.isDelete() && kv.version() == 1);
+            return new ObservedEvent(
+                    text(kv.key()),
+                    event.isDelete() ? null : text(kv.value()),
+                    kv.modRevision(),
+                    kv.createRevision(),
+                    kv.version(),
+                    before == null ? null : text(KeyValueCodec.decode(before).value()));
+        }
+    }
+
+    private synchronized long written() {
+        return written;
+    }
+}

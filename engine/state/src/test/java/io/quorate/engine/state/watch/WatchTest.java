@@ -1,0 +1,568 @@
+package io.quorate.engine.state.watch;
+
+import static io.quorate.engine.state.Requests.bytes;
+import static io.quorate.engine.state.Requests.delete;
+import static io.quorate.engine.state.Requests.op;
+import static io.quorate.engine.state.Requests.put;
+import static io.quorate.engine.state.Requests.txn;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.state.Requests;
+import io.quorate.engine.state.StateMachineFixture;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.KeyValue;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** What a stream of watches tells. */
+class WatchTest {
+    private final StateMachineFixture fixture = new StateMachineFixture();
+    private final WatchClient client = new WatchClient(fixture.state);
+
+    @AfterEach
+    void close() {
+        client.close();
+        assertEquals(0, fixture.state.watches().watcherCount());
+        assertEquals(0, fixture.state.watches().slowWatcherCount());
+        assertEquals(0, fixture.state.watches().pendingEventCount());
+        fixture.close();
+    }
+
+    @Test
+    @Tag("WA-03")
+    @Tag("WA-07")
+    @Tag("WA-18")
+    void newWatchReceivesOnlyLaterEvents() {
+        fixture.put("a", "0");
+        assertEquals(0, client.watch("a", 0));
+        fixture.put("a", "1");
+        fixture.put("b", "1");
+        fixture.delete("a");
+        fixture.put("a", "2");
+        assertEquals(
+                "created 0 @2 | 0 @3: put a=1 3 | 0 @5: del a 5 | 0 @6: new a=2 6", client.read());
+        assertEquals("", client.read());
+    }
+
+    @Test
+    @Tag("WA-16")
+    @Tag("WA-17")
+    void putEventHasAllFieldsAndDeleteEventOnlyKeyAndRevision() {
+        client.watch("a", 0);
+        fixture.put("a", "1");
+        fixture.put("a", "2");
+        fixture.delete("a");
+        List<WatchMessage> messages = client.drain();
+        KeyValue put = event(messages.get(2)).decoded();
+        assertEquals(2, put.createRevision());
+        assertEquals(3, put.modRevision());
+        assertEquals(2, put.version());
+        KeyValue deleted = event(messages.get(3)).decoded();
+        assertArrayEquals(bytes("a"), deleted.key());
+        assertEquals(4, deleted.modRevision());
+        assertEquals(0, deleted.createRevision());
+        assertEquals(0, deleted.version());
+        assertEquals(0, deleted.value().length);
+    }
+
+    private static WatchEvent event(WatchMessage message) {
+        return ((WatchMessage.Events) message).events().getFirst();
+    }
+
+    @Test
+    @Tag("WA-19")
+    @Tag("WA-20")
+    void txnEventsArriveInOneMessageInOrder() {
+        for (int i = 0; i < 3; i++) fixture.put("d" + i, "x");
+        client.watch("a", "z", 0);
+        client.watch("b", 0);
+        Command.Op nested =
+                op(txn(List.of(), List.of(op(put("e", "5")), op(put("b", "6"))), List.of()));
+        fixture.txn(
+                txn(
+                        List.of(),
+                        List.of(op(put("c", "1")), op(delete("d", "e")), op(put("a", "2")), nested),
+                        List.of()));
+        assertEquals(
+                "created 0 @4 | created 1 @4"
+                        + " | 0 @5: new c=1 5, del d0 5, del d1 5, del d2 5, new a=2 5, new e=5 5,"
+                        + " new b=6 5 | 1 @5: new b=6 5",
+                sorted(client.read()));
+    }
+
+    /** Messages of one revision for different watches come in no order. */
+    private static String sorted(String output) {
+        String[] parts = output.split(" \\| ");
+        Arrays.sort(parts, 2, parts.length);
+        return String.join(" | ", parts);
+    }
+
+    @Test
+    void watchersShareEventObjects() {
+        for (int i = 0; i < 3; i++) client.watch("a", 0);
+        fixture.put("a", "1");
+        List<WatchMessage> messages = client.drain();
+        WatchMessage.Events first = (WatchMessage.Events) messages.get(3);
+        WatchMessage.Events second = (WatchMessage.Events) messages.get(4);
+        assertSame(first.events(), second.events());
+        assertSame(event(first).keyValue(), event(second).keyValue());
+    }
+
+    @Test
+    void commandsWithoutChangesProduceNoEvents() {
+        client.watch("", "\0", 0);
+        fixture.delete("a");
+        fixture.txn(txn(List.of(), List.of(op(Requests.get("a").build())), List.of()));
+        fixture.assertRejected(
+                EtcdError.KEY_NOT_FOUND,
+                new Command.Put(bytes("a"), bytes(""), 0, false, true, false));
+        assertEquals("created 0 @1", client.read());
+    }
+
+    @Test
+    @Tag("WA-22")
+    @Tag("WA-23")
+    void watchFromPastRevisionCatchesUpAndContinues() {
+        fixture.put("a", "1");
+        fixture.put("b", "1");
+        fixture.commit();
+        fixture.put("a", "2");
+        client.watch("a", 1);
+        assertEquals("created 0 @4 | 0 @4: new a=1 2, put a=2 4", client.read());
+        fixture.put("a", "3");
+        assertEquals("0 @5: put a=3 5", client.read());
+        client.watch("a", 4);
+        assertEquals("created 1 @5 | 1 @5: put a=2 4, put a=3 5", client.read());
+    }
+
+    @Test
+    @Tag("WA-22")
+    void longHistoryArrivesInBatchesOfWholeRevisions() {
+        for (int i = 0; i < 2500; i++) {
+            fixture.txn(
+                    txn(List.of(), List.of(op(put("a", "" + i)), op(put("b", "" + i))), List.of()));
+            if (i == 1700) fixture.commit();
+        }
+        client.watch("a", "c", 1);
+        List<WatchMessage> messages = client.drain();
+        long last = 1;
+        for (WatchMessage message : messages.subList(1, messages.size())) {
+            List<WatchEvent> events = ((WatchMessage.Events) message).events();
+            assertTrue(events.size() <= 2 * HistoryReader.MAX_REVISIONS);
+            assertEquals(0, events.size() % 2, "a revision was split");
+            for (int i = 0; i < events.size(); i += 2) {
+                assertEquals(++last, events.get(i).revision());
+                assertEquals(last, events.get(i + 1).revision());
+            }
+        }
+        assertEquals(2501, last);
+        assertEquals(4, messages.size());
+    }
+
+    @Test
+    @Tag("WA-08")
+    @Tag("T10")
+    void watchFromFutureRevisionWaitsForIt() {
+        client.watch("a", 4);
+        fixture.put("a", "1");
+        assertFalse(client.stream.requestProgress());
+        assertFalse(client.stream.requestProgress(0));
+        fixture.put("a", "2");
+        fixture.put("a", "3");
+        assertEquals("created 0 @1 | 0 @4: put a=3 4", client.read());
+        assertTrue(client.stream.requestProgress());
+        assertEquals("progress -1 @4", client.read());
+    }
+
+    @Test
+    @Tag("WA-04")
+    @Tag("WA-05")
+    void emptyKeyAndUnboundedRangeMatchEtcd() {
+        long smallest = client.watch("", 0);
+        long all = client.watch("", "\0", 0);
+        long fromB = client.watch("b", "\0", 0);
+        client.read();
+        fixture.put("\0", "1");
+        assertEquals(smallest + " @2: new \0=1 2 | " + all + " @2: new \0=1 2", client.read());
+        fixture.put("b", "1");
+        String both = client.read();
+        assertTrue(both.contains(all + " @3: new b=1 3"), both);
+        assertTrue(both.contains(fromB + " @3: new b=1 3"), both);
+    }
+
+    @Test
+    @Tag("WA-06")
+    @Tag("WA-09")
+    void rejectsEmptyRangeAndNegativeRevision() {
+        assertEquals(WatchStream.ALL, client.watch("b", "b", 0));
+        assertEquals(WatchStream.ALL, client.watch("b", "a", -1));
+        assertEquals(
+                "refused @1 mvcc: watcher range is empty"
+                        + " | refused @1 etcdserver: mvcc: required revision has been compacted",
+                client.read());
+        assertEquals(0, fixture.state.watches().watcherCount());
+    }
+
+    @Test
+    @Tag("WA-12")
+    @Tag("WA-13")
+    void assignsFreeIdsAndRejectsDuplicates() {
+        WatchQuery query = WatchQuery.key(bytes("a"), 0);
+        assertEquals(1, client.stream.create(1, query));
+        assertEquals(0, client.stream.create(0, query));
+        assertEquals(2, client.stream.create(0, query));
+        assertEquals(WatchStream.ALL, client.stream.create(2, query));
+        assertTrue(client.stream.cancel(2));
+        assertEquals(2, client.stream.create(2, query));
+        assertEquals(3, client.stream.create(0, query));
+        assertEquals(
+                "created 1 @1 | created 0 @1 | created 2 @1 | refused @1 mvcc: duplicate watch ID"
+                        + " provided on the WatchStream | canceled 2 @1 | created 2 @1"
+                        + " | created 3 @1",
+                client.read());
+    }
+
+    @Test
+    @Tag("WA-27")
+    void canceledWatchReceivesNoMoreEvents() {
+        long id = client.watch("a", 0);
+        fixture.put("a", "1");
+        assertTrue(client.stream.cancel(id));
+        fixture.put("a", "2");
+        assertFalse(client.stream.cancel(id));
+        assertFalse(client.stream.cancel(77));
+        assertEquals("created 0 @1 | 0 @2: new a=1 2 | canceled 0 @2", client.read());
+    }
+
+    @Test
+    @Tag("WA-14")
+    void filtersDropPutsOrDeletes() {
+        client.stream.create(
+                1, new WatchQuery(bytes("a"), Requests.NONE, 0, true, false, false, false, false));
+        client.stream.create(
+                2, new WatchQuery(bytes("a"), Requests.NONE, 0, false, true, false, false, false));
+        fixture.put("a", "1");
+        fixture.delete("a");
+        assertEquals(
+                "created 1 @1 | created 2 @1 | 2 @2: new a=1 2 | 1 @3: del a 3", client.read());
+        client.stream.create(
+                3, new WatchQuery(bytes("a"), Requests.NONE, 1, true, false, true, false, false));
+        client.stream.create(
+                4, new WatchQuery(bytes("a"), Requests.NONE, 1, true, true, false, false, false));
+        assertEquals("created 3 @3 | created 4 @3 | 3 @3: del a 3 was 1", client.read());
+    }
+
+    @Test
+    @Tag("WA-15")
+    void prevKvIsIncludedOnlyWhenRequested() {
+        fixture.put("a", "0");
+        WatchQuery query =
+                new WatchQuery(bytes("a"), Requests.NONE, 0, false, false, true, false, false);
+        client.stream.create(0, query);
+        client.watch("a", 0);
+        fixture.put("a", "1");
+        fixture.delete("a");
+        fixture.put("a", "2");
+        client.drain();
+        WatchQuery past =
+                new WatchQuery(bytes("a"), Requests.NONE, 2, false, false, true, false, false);
+        client.stream.create(9, past);
+        fixture.commit();
+        client.stream.create(8, past);
+        String history =
+                "new a=0 2 was nothing, put a=1 3 was 0, del a 4 was 1, new a=2 5 was nothing";
+        assertEquals(
+                "created 9 @5 | created 8 @5 | 9 @5: " + history + " | 8 @5: " + history,
+                client.read());
+        fixture.put("a", "3");
+        String live = client.read();
+        assertTrue(live.contains("0 @6: put a=3 6 was 2"), live);
+        assertTrue(live.contains("1 @6: put a=3 6 |") || live.endsWith("1 @6: put a=3 6"), live);
+    }
+
+    @Test
+    @Tag("WA-15")
+    void compactedPrevKvIsOmitted() {
+        fixture.put("a", "0");
+        fixture.put("a", "1");
+        fixture.put("a", "2");
+        fixture.compact(3);
+        fixture.commit();
+        fixture.finishCompaction();
+        client.stream.create(
+                0, new WatchQuery(bytes("a"), Requests.NONE, 3, false, false, true, false, false));
+        assertEquals("created 0 @4 | 0 @4: put a=1 3 was nothing, put a=2 4 was 1", client.read());
+    }
+
+    @Test
+    @Tag("WA-10")
+    @Tag("WA-11")
+    @Tag("T9")
+    void watchEndsOnlyIfItStartsBelowCompactRevision() {
+        fixture.put("a", "1");
+        fixture.put("a", "2");
+        fixture.delete("a");
+        fixture.put("b", "1");
+        fixture.compact(4);
+        fixture.commit();
+        fixture.finishCompaction();
+        client.watch("a", 3);
+        assertEquals("created 0 @5 | compacted 0 4", client.read());
+        assertFalse(client.stream.cancel(0));
+        client.watch("a", 4);
+        assertEquals("created 1 @5 | 1 @5: del a 4", client.read());
+        fixture.put("c", "1");
+        fixture.compact(5);
+        fixture.finishCompaction();
+        client.watch("a", 4);
+        assertEquals("created 2 @6 | compacted 2 5", client.read());
+    }
+
+    @Test
+    @Tag("KV-45")
+    void compactionDoesNotAffectSyncedWatch() {
+        client.watch("a", 0);
+        fixture.put("a", "1");
+        fixture.put("a", "2");
+        fixture.compact(3);
+        fixture.commit();
+        fixture.finishCompaction();
+        fixture.put("a", "3");
+        assertEquals(
+                "created 0 @1 | 0 @2: new a=1 2 | 0 @3: put a=2 3 | 0 @4: put a=3 4",
+                client.read());
+    }
+
+    @Test
+    @Tag("WA-25")
+    @Tag("WA-26")
+    @Tag("T5")
+    void progressFollowsEventsItCovers() {
+        assertFalse(client.stream.requestProgress(), "there is no watch");
+        client.watch("a", 0);
+        fixture.put("a", "1");
+        fixture.put("b", "1");
+        assertTrue(client.stream.requestProgress());
+        assertTrue(client.stream.requestProgress(0));
+        assertFalse(client.stream.requestProgress(5));
+        fixture.put("a", "2");
+        assertEquals(
+                "created 0 @1 | 0 @2: new a=1 2 | progress -1 @3 | progress 0 @3 | 0 @4: put a=2 4",
+                client.read());
+    }
+
+    @Test
+    @Tag("WA-25")
+    @Tag("T5")
+    void noProgressWhileWatchIsUnsynced() {
+        fixture.put("a", "1");
+        client.watch("b", 0);
+        client.watch("a", 1);
+        assertFalse(client.stream.requestProgress());
+        assertTrue(client.stream.requestProgress(0));
+        assertFalse(client.stream.requestProgress(1));
+        assertEquals(
+                "created 0 @2 | created 1 @2 | progress 0 @2 | 1 @2: new a=1 2", client.read());
+        assertTrue(client.stream.requestProgress());
+        assertEquals("progress -1 @2", client.read());
+    }
+
+    /** The sibling's end must not let progress pass what its stream has not told yet. */
+    @Test
+    @Tag("T5")
+    void progressAfterCancelingUnsyncedWatchFollowsPendingEvents() {
+        fixture.put("a", "1");
+        long unsyncedId = client.watch("a", 1);
+        client.watch("b", 0);
+        assertFalse(client.stream.requestProgress());
+        client.stream.cancel(unsyncedId);
+        fixture.put("b", "2");
+        assertTrue(client.stream.requestProgress());
+        assertEquals(
+                "created 0 @2 | created 1 @2 | canceled 0 @2 | 1 @3: new b=2 3 | progress -1 @3",
+                client.read());
+    }
+
+    @Test
+    @Tag("WA-33")
+    @Tag("T7")
+    void stalledConsumerUsesBoundedMemoryAndCatchesUp() {
+        WatchClient other = new WatchClient(fixture.state);
+        client.watch("k", 0);
+        other.watch("k", 0);
+        String value = "v".repeat(10_000);
+        int writes = 1000;
+        for (int i = 0; i < writes; i++) {
+            fixture.put("k", value + i);
+            if (i % 10 == 0) fixture.commit();
+            assertEquals(i == 0 ? 2 : 1, other.drain().size(), "the other one was held up");
+        }
+        assertEquals(1, fixture.state.watches().slowWatcherCount());
+        assertTrue(
+                fixture.state.watches().pendingEventCount() * 10_000
+                        <= WatchStream.MAX_QUEUE_BYTES + 20_000);
+        List<WatchMessage> messages = client.drain();
+        long last = 1;
+        for (WatchMessage message : messages.subList(1, messages.size())) {
+            for (WatchEvent event : ((WatchMessage.Events) message).events()) {
+                assertEquals(++last, event.revision());
+            }
+        }
+        assertEquals(writes + 1, last);
+        assertEquals(0, fixture.state.watches().slowWatcherCount());
+        fixture.put("k", "end");
+        assertEquals(1, client.drain().size());
+        other.close();
+    }
+
+    @Test
+    @Tag("WA-33")
+    @Tag("KV-45")
+    void stalledConsumerIsNotifiedOfCompaction() {
+        client.watch("k", 0);
+        String value = "v".repeat(100_000);
+        for (int i = 0; i < 50; i++) fixture.put("k", value);
+        fixture.commit();
+        fixture.compact(40);
+        fixture.finishCompaction();
+        List<WatchMessage> messages = client.drain();
+        assertEquals("compacted 0 40", WatchClient.format(messages.getLast()));
+        long last = 1;
+        for (WatchMessage message : messages.subList(1, messages.size() - 1)) {
+            assertEquals(++last, event(message).revision());
+        }
+        assertTrue(last < 39);
+    }
+
+    /** Ten thousand watches of one key on one stream: none lost, the queue bounded (T28). */
+    @Test
+    @Tag("T28")
+    @Tag("WA-36")
+    void tenThousandWatchesOnOneKeyReceiveEveryRevision() {
+        int watches = 10_000;
+        for (int i = 0; i < watches; i++) client.watch("k", 0);
+        client.drain();
+        long[] seen = new long[watches];
+        Arrays.fill(seen, 1);
+        for (int i = 0; i < 20; i++) fixture.put("k", "" + i);
+        for (WatchMessage message : client.drain()) {
+            WatchMessage.Events events = (WatchMessage.Events) message;
+            for (WatchEvent event : events.events()) {
+                assertEquals(++seen[(int) events.watchId()], event.revision());
+            }
+        }
+        for (long last : seen) assertEquals(21, last);
+    }
+
+    /** A hundred thousand watches of as many keys: a put is told to the one that it is for. */
+    @Test
+    @Tag("T28")
+    @Tag("WA-36")
+    void putReachesOnlyMatchingWatchAmongHundredThousand() {
+        int watches = 100_000;
+        for (int i = 0; i < watches; i++) client.watch("k" + i, 0);
+        client.drain();
+        for (int i = 0; i < watches; i += 997) {
+            fixture.put("k" + i, "v");
+            List<WatchMessage> messages = client.drain();
+            assertEquals(1, messages.size());
+            WatchMessage.Events events = (WatchMessage.Events) messages.getFirst();
+            assertEquals(i, events.watchId());
+            assertEquals(fixture.state.revision(), events.events().getFirst().revision());
+        }
+    }
+
+    @Test
+    void consumerIsWokenOncePerDrain() {
+        client.watch("a", 0);
+        assertEquals(1, client.takeWakeupCount());
+        client.read();
+        for (int i = 0; i < 5; i++) fixture.put("a", "" + i);
+        assertEquals(1, client.takeWakeupCount());
+        client.read();
+        fixture.put("b", "1");
+        assertEquals(0, client.takeWakeupCount());
+        fixture.put("a", "1");
+        assertEquals(1, client.takeWakeupCount());
+        client.read();
+    }
+
+    @Test
+    void catchingUpConsumerReceivesAllEventsBeforeParking() {
+        fixture.put("a", "1");
+        client.watch("a", 1);
+        assertEquals("created 0 @2", WatchClient.format(client.stream.next()));
+        fixture.put("a", "2");
+        assertEquals("0 @3: new a=1 2, put a=2 3", client.read());
+        client.takeWakeupCount();
+        fixture.put("a", "3");
+        assertEquals(1, client.takeWakeupCount());
+        client.read();
+    }
+
+    @Test
+    void closedStreamIsSilentAndClosedHubSendsClosed() {
+        WatchClient closed = new WatchClient(fixture.state);
+        closed.watch("a", 0);
+        closed.close();
+        assertEquals(WatchStream.ALL, closed.watch("a", 0));
+        fixture.put("a", "1");
+        assertNull(closed.stream.next());
+        client.watch("a", 0);
+        client.read();
+        fixture.state.watches().close();
+        assertEquals("closed", client.read());
+        assertEquals("closed", new WatchClient(fixture.state).read());
+        assertEquals(0, fixture.state.watches().streamCount());
+    }
+
+    @Test
+    void metricsCountStreamsWatchersAndEvents() {
+        WatchHub hub = fixture.state.watches();
+        fixture.put("a", "1");
+        client.watch("a", 1);
+        client.watch("a", "c", 0);
+        assertEquals(
+                List.of(1, 2, 1),
+                List.of(hub.streamCount(), hub.watcherCount(), hub.slowWatcherCount()));
+        fixture.put("b", "1");
+        assertEquals(1, hub.pendingEventCount());
+        client.read();
+        assertEquals(
+                List.of(0L, 2L, 0L),
+                List.of(
+                        hub.pendingEventCount(),
+                        hub.deliveredEventCount(),
+                        (long) hub.slowWatcherCount()));
+    }
+
+    @Test
+    void catchUpIncludesUncommittedRevisions() {
+        List<String> expected = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            fixture.put("a", "" + i);
+            expected.add((i == 0 ? "new" : "put") + " a=" + i + " " + (i + 2));
+            if (i == 2) fixture.commit();
+        }
+        for (int start = 1; start <= 6; start++) {
+            long id = client.watch("a", start);
+            List<String> rest = expected.subList(Math.max(0, start - 2), 5);
+            assertEquals(
+                    "created " + id + " @6 | " + id + " @6: " + String.join(", ", rest),
+                    client.read());
+        }
+    }
+}

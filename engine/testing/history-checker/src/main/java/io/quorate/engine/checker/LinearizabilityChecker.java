@@ -1,0 +1,251 @@
+package io.quorate.engine.checker;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Decides whether a history is linearizable: whether its operations can be put in one order that
+ * the model allows, in which each stands between its call and its return (Herlihy and Wing 1990).
+ * The search is the one of Wing and Gong 1993 with the memory of Lowe 2017: an operation is tried
+ * when it was called before any remaining one returned, and a set of operations that led to one
+ * state before is not tried again.
+ *
+ * <p>An operation with an unknown outcome may stand anywhere after its call, or nowhere.
+ *
+ * <p>The problem is NP-complete. Histories of few clients whose operations mostly have outcomes are
+ * decided about as fast as they are read; split histories by key where the model allows it.
+ */
+public final class LinearizabilityChecker {
+    private LinearizabilityChecker() {}
+
+    /**
+     * Why a history is not linearizable.
+     *
+     * @param longestPrefix operations in the longest order that was found, without the others
+     * @param candidates those that may come next, of which none fits
+     */
+    public record Failure(List<Operation<?, ?>> longestPrefix, List<Operation<?, ?>> candidates) {
+        @Override
+        public String toString() {
+            StringBuilder text = new StringBuilder("not linearizable; an order as long as any:\n");
+            int skipped = Math.max(0, longestPrefix.size() - 12);
+            longestPrefix.stream()
+                    .skip(skipped)
+                    .forEach(o -> text.append("  ").append(o).append('\n'));
+            text.append("after it none of these fits:\n");
+            candidates.forEach(o -> text.append("  ").append(o).append('\n'));
+            return text.toString();
+        }
+    }
+
+    /** Empty when the history is linearizable. */
+    public static <S, I, O> Optional<Failure> check(
+            Model<S, I, O> model, List<Operation<I, O>> history) {
+        return new Search<>(model, history).run();
+    }
+
+    /** A call or a return, in a list from which operations are taken and put back. */
+    private static final class Entry<I, O> {
+        private final Operation<I, O> operation;
+        private final int id;
+        private final boolean call;
+        private Entry<I, O> returnEntry;
+        // Another operation of unknown outcome that asks for the same and was called before.
+        private Entry<I, O> previousDuplicate;
+        private Entry<I, O> previous;
+        private Entry<I, O> next;
+
+        private Entry(Operation<I, O> operation, int id, boolean call) {
+            this.operation = operation;
+            this.id = id;
+            this.call = call;
+        }
+
+        private long time() {
+            return call ? operation.callTime() : operation.returnTime();
+        }
+    }
+
+    private static final class Search<S, I, O> {
+        private final Model<S, I, O> model;
+        // Calls and returns of the operations that are left and have an outcome.
+        private final Entry<I, O> known = new Entry<>(null, -1, true);
+        // Calls of those that have none. They are tried last: most of them explain nothing.
+        private final Entry<I, O> unknown = new Entry<>(null, -1, true);
+        private final Deque<Choice<S, I, O>> stack = new ArrayDeque<>();
+        private final Set<CacheKey<S>> cache = new HashSet<>();
+        private final BitSet linearized = new BitSet();
+        private int remaining;
+        private S state;
+        private List<Operation<?, ?>> longestPrefix = List.of();
+        private List<Operation<?, ?>> candidates = List.of();
+
+        private record Choice<S, I, O>(Entry<I, O> call, S before) {}
+
+        private record CacheKey<S>(BitSet linearized, S state) {}
+
+        private Search(Model<S, I, O> model, List<Operation<I, O>> history) {
+            this.model = model;
+            this.state = model.initial();
+            List<Entry<I, O>> calls = new ArrayList<>();
+            List<Entry<I, O>> unknownCalls = new ArrayList<>();
+            Map<I, Entry<I, O>> lastByInput = new HashMap<>();
+            int id = 0;
+            for (Operation<I, O> operation : sortedByCallTime(history)) {
+                Entry<I, O> call = new Entry<>(operation, id++, true);
+                if (operation.hasKnownOutcome()) {
+                    Entry<I, O> end = new Entry<>(operation, call.id, false);
+                    call.returnEntry = end;
+                    calls.add(call);
+                    calls.add(end);
+                    remaining++;
+                } else {
+                    call.previousDuplicate = lastByInput.put(operation.input(), call);
+                    unknownCalls.add(call);
+                }
+            }
+            // At the same time calls come first: what touches may be in either order.
+            calls.sort(
+                    Comparator.<Entry<I, O>>comparingLong(Entry::time)
+                            .thenComparing(entry -> !entry.call));
+            link(known, calls);
+            link(unknown, unknownCalls);
+        }
+
+        private static <I, O> List<Operation<I, O>> sortedByCallTime(
+                List<Operation<I, O>> history) {
+            return history.stream().sorted(Comparator.comparingLong(Operation::callTime)).toList();
+        }
+
+        private static <I, O> void link(Entry<I, O> head, List<Entry<I, O>> entries) {
+            Entry<I, O> last = head;
+            for (Entry<I, O> entry : entries) {
+                entry.previous = last;
+                last.next = entry;
+                last = entry;
+            }
+        }
+
+        private Optional<Failure> run() {
+            Entry<I, O> cursor = known.next;
+            while (remaining > 0) {
+                Entry<I, O> next = nextCandidate(cursor);
+                if (next != null) {
+                    S after = model.step(state, next.operation.input(), next.operation.output());
+                    if (after != null && addToCache(next, after)) {
+                        choose(next, after);
+                        cursor = known.next;
+                    } else {
+                        cursor = next.next;
+                    }
+                } else {
+                    recordLongestPrefix();
+                    if (stack.isEmpty()) {
+                        return Optional.of(new Failure(longestPrefix, candidates));
+                    }
+                    cursor = backtrack().next;
+                }
+            }
+            return Optional.empty();
+        }
+
+        /** The first from here on that may come next; null when there is none. */
+        private Entry<I, O> nextCandidate(Entry<I, O> from) {
+            Entry<I, O> cursor = from;
+            if (cursor != null && cursor.operation.hasKnownOutcome()) {
+                if (cursor.call) {
+                    return cursor;
+                }
+                cursor = unknown.next;
+            }
+            long limit = firstReturnTime();
+            while (cursor != null && cursor.operation.callTime() <= limit) {
+                if (cursor.previousDuplicate == null
+                        || linearized.get(cursor.previousDuplicate.id)) {
+                    return cursor;
+                }
+                cursor = cursor.next;
+            }
+            return null;
+        }
+
+        private long firstReturnTime() {
+            Entry<I, O> entry = known.next;
+            while (entry.call) {
+                entry = entry.next;
+            }
+            return entry.time();
+        }
+
+        private boolean addToCache(Entry<I, O> call, S after) {
+            // What nobody was told of and what changes nothing need not have happened.
+            if (call.returnEntry == null && after.equals(state)) {
+                return false;
+            }
+            linearized.set(call.id);
+            boolean isNew = cache.add(new CacheKey<>((BitSet) linearized.clone(), after));
+            linearized.clear(call.id);
+            return isNew;
+        }
+
+        private void choose(Entry<I, O> call, S after) {
+            stack.push(new Choice<>(call, state));
+            state = after;
+            linearized.set(call.id);
+            unlink(call);
+            if (call.returnEntry != null) {
+                unlink(call.returnEntry);
+                remaining--;
+            }
+        }
+
+        private Entry<I, O> backtrack() {
+            Choice<S, I, O> last = stack.pop();
+            state = last.before;
+            linearized.clear(last.call.id);
+            if (last.call.returnEntry != null) {
+                relink(last.call.returnEntry);
+                remaining++;
+            }
+            relink(last.call);
+            return last.call;
+        }
+
+        private void recordLongestPrefix() {
+            if (stack.size() < longestPrefix.size() + (candidates.isEmpty() ? 0 : 1)) {
+                return;
+            }
+            List<Operation<?, ?>> order = new ArrayList<>();
+            stack.descendingIterator().forEachRemaining(c -> order.add(c.call.operation));
+            List<Operation<?, ?>> next = new ArrayList<>();
+            for (Entry<I, O> entry = known.next; entry.call; entry = entry.next) {
+                next.add(entry.operation);
+            }
+            longestPrefix = order;
+            candidates = next;
+        }
+
+        private static <I, O> void unlink(Entry<I, O> entry) {
+            entry.previous.next = entry.next;
+            if (entry.next != null) {
+                entry.next.previous = entry.previous;
+            }
+        }
+
+        private static <I, O> void relink(Entry<I, O> entry) {
+            entry.previous.next = entry;
+            if (entry.next != null) {
+                entry.next.previous = entry;
+            }
+        }
+    }
+}

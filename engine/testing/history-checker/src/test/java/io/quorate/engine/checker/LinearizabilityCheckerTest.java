@@ -1,0 +1,232 @@
+package io.quorate.engine.checker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.checker.RegisterModel.CompareAndSwap;
+import io.quorate.engine.checker.RegisterModel.Input;
+import io.quorate.engine.checker.RegisterModel.Output;
+import io.quorate.engine.checker.RegisterModel.Read;
+import io.quorate.engine.checker.RegisterModel.Write;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+
+/** A judge is tried with what is known to be right and what is known to be wrong. */
+@Tag("T19")
+class LinearizabilityCheckerTest {
+    private static final long SEED = Long.getLong("seed", new Random().nextLong());
+
+    private final List<Operation<Input, Output>> history = new ArrayList<>();
+
+    @Test
+    void acceptsEmptyHistory() {
+        assertTrue(isLinearizable());
+    }
+
+    @Test
+    void acceptsConcurrentWritesInEitherOrder() {
+        write("a", 1, 4);
+        write("b", 2, 3);
+        read("a", 5, 6);
+        assertTrue(isLinearizable());
+        history.removeLast();
+        read("b", 5, 6);
+        assertTrue(isLinearizable());
+    }
+
+    @Test
+    void detectsStaleRead() {
+        write("a", 1, 2);
+        write("b", 3, 4);
+        read("a", 5, 6);
+        assertFalse(isLinearizable());
+    }
+
+    @Test
+    void detectsNonMonotonicRead() {
+        write("a", 1, 2);
+        write("b", 3, 10);
+        read("b", 4, 5);
+        read("a", 6, 7);
+        assertFalse(isLinearizable());
+    }
+
+    @Test
+    void detectsLostUpdate() {
+        write("a", 1, 2);
+        compareAndSwap("a", "b", 3, 8);
+        compareAndSwap("a", "c", 4, 7);
+        assertFalse(isLinearizable());
+    }
+
+    @Test
+    void detectsLostAcknowledgedWrite() {
+        write("a", 1, 2);
+        read(null, 3, 4);
+        assertFalse(isLinearizable());
+    }
+
+    @Test
+    void detectsWriteAppliedTwice() {
+        write("a", 1, 2);
+        write("b", 3, 4);
+        read("b", 5, 6);
+        read("a", 7, 8);
+        assertFalse(isLinearizable());
+    }
+
+    @Test
+    @Tag("T20")
+    void unknownWriteMayTakeEffectLateOrNever() {
+        write("a", 1, 2);
+        unknownOutcome(new Write("b"), 3);
+        read("a", 4, 5);
+        assertTrue(isLinearizable());
+        read("b", 6, 7);
+        assertTrue(isLinearizable());
+        read("a", 8, 9);
+        assertFalse(isLinearizable());
+    }
+
+    @Test
+    @Tag("T20")
+    void unknownWriteTakesEffectAtMostOnce() {
+        unknownOutcome(new Write("b"), 1);
+        read("b", 2, 3);
+        write("a", 4, 5);
+        read("b", 6, 7);
+        assertFalse(isLinearizable());
+    }
+
+    @Test
+    void observedUnknownSwapRequiresItsExpectedValue() {
+        unknownOutcome(new Write("a"), 1);
+        unknownOutcome(new CompareAndSwap("a", "b"), 2);
+        read("b", 3, 4);
+        assertTrue(isLinearizable());
+        history.removeFirst();
+        assertFalse(isLinearizable());
+    }
+
+    @Test
+    void failureReportsOffendingOperation() {
+        write("a", 1, 2);
+        read("z", 3, 4);
+        String text =
+                LinearizabilityChecker.check(new RegisterModel(), history).orElseThrow().toString();
+        assertTrue(text.contains("Read[] -> Told[written=false, value=z]"), text);
+        assertTrue(text.contains("[1..2] Write[value=a]"), text);
+    }
+
+    @Test
+    void searchTerminatesWithManyUnknownOutcomes() {
+        for (int i = 0; i < 300; i++) {
+            unknownOutcome(new Write("w" + i), i);
+            unknownOutcome(new Write(null), i);
+        }
+        for (int i = 0; i < 300; i += 3) {
+            read("w" + i, 1000 + 2 * i, 1001 + 2 * i);
+        }
+        assertTrue(isLinearizable());
+    }
+
+    /** Small random histories, right and wrong, against a trial of all orders. */
+    @Test
+    void agreesWithBruteForceSearch() {
+        Random random = new Random(SEED);
+        int linearizableCount = 0;
+        for (int round = 0; round < 3_000; round++) {
+            history.clear();
+            for (int i = random.nextInt(6); i >= 0; i--) {
+                addRandomOperation(random, "v" + i);
+            }
+            boolean expected = hasValidOrder(new ArrayList<>(history), Optional.empty());
+            assertEquals(expected, isLinearizable(), () -> "seed " + SEED + ": " + history);
+            assertEquals(
+                    expected,
+                    LinearizabilityChecker.check(new RegisterModel(), history).isEmpty(),
+                    () -> "all of it, seed " + SEED + ": " + history);
+            linearizableCount += expected ? 1 : 0;
+        }
+        assertTrue(
+                linearizableCount > 300 && linearizableCount < 2_700,
+                "too few of one kind: " + linearizableCount);
+    }
+
+    private void addRandomOperation(Random random, String value) {
+        long callTime = random.nextInt(20);
+        long returnTime = callTime + 1 + random.nextInt(10);
+        String other = random.nextInt(4) == 0 ? null : "v" + random.nextInt(6);
+        Input input =
+                switch (random.nextInt(5)) {
+                    case 0, 1 -> new Read();
+                    case 2 -> new CompareAndSwap(other, value);
+                    case 3 -> new Write(null);
+                    default -> new Write(value);
+                };
+        if (random.nextInt(4) == 0) {
+            unknownOutcome(input, callTime);
+            return;
+        }
+        boolean wrote =
+                input instanceof Write || input instanceof CompareAndSwap && random.nextBoolean();
+        Output output = wrote ? Output.WRITTEN : Output.observed(other);
+        history.add(new Operation<>(0, input, output, callTime, returnTime));
+    }
+
+    private static boolean hasValidOrder(
+            List<Operation<Input, Output>> remaining, Optional<String> state) {
+        if (remaining.stream().noneMatch(Operation::hasKnownOutcome)) {
+            return true;
+        }
+        for (Operation<Input, Output> next : remaining) {
+            boolean late =
+                    remaining.stream()
+                            .anyMatch(o -> o.hasKnownOutcome() && o.returnTime() < next.callTime());
+            Optional<String> after =
+                    late ? null : new RegisterModel().step(state, next.input(), next.output());
+            if (after != null) {
+                List<Operation<Input, Output>> rest = new ArrayList<>(remaining);
+                rest.remove(next);
+                if (hasValidOrder(rest, after)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private boolean isLinearizable() {
+        return LinearizabilityChecker.check(new RegisterModel(), RegisterModel.prune(history))
+                .isEmpty();
+    }
+
+    private void write(String value, long callTime, long returnTime) {
+        history.add(new Operation<>(0, new Write(value), Output.WRITTEN, callTime, returnTime));
+    }
+
+    private void compareAndSwap(String expected, String value, long callTime, long returnTime) {
+        history.add(
+                new Operation<>(
+                        0,
+                        new CompareAndSwap(expected, value),
+                        Output.WRITTEN,
+                        callTime,
+                        returnTime));
+    }
+
+    private void read(String value, long callTime, long returnTime) {
+        history.add(new Operation<>(0, new Read(), Output.observed(value), callTime, returnTime));
+    }
+
+    private void unknownOutcome(Input input, long callTime) {
+        history.add(new Operation<>(0, input, null, callTime, 0));
+    }
+}

@@ -1,0 +1,144 @@
+package io.quorate.engine.checker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.quorate.engine.checker.WatchValidator.Change;
+import io.quorate.engine.checker.WatchValidator.Compacted;
+import io.quorate.engine.checker.WatchValidator.Events;
+import io.quorate.engine.checker.WatchValidator.ObservedEvent;
+import io.quorate.engine.checker.WatchValidator.Progress;
+import io.quorate.engine.checker.WatchValidator.Request;
+import io.quorate.engine.checker.WatchValidator.Response;
+import io.quorate.engine.checker.WatchValidator.Session;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** A judge that lets everything pass is worth nothing: each kind of fault is planted once. */
+@Tag("T23")
+class WatchValidatorTest {
+    private static final Request ALL = new Request(key -> true, 2, true, true, true);
+    private static final ObservedEvent A2 = new ObservedEvent("a", "1", 2, 2, 1, null);
+    private static final ObservedEvent A3 = new ObservedEvent("a", "2", 3, 2, 2, "1");
+    private static final ObservedEvent B3 = new ObservedEvent("b", "2", 3, 3, 1, null);
+    private static final ObservedEvent A4 = new ObservedEvent("a", null, 4, 0, 0, "2");
+    private static final ObservedEvent A5 = new ObservedEvent("a", "3", 5, 5, 1, null);
+
+    private final WatchValidator validator = new WatchValidator();
+
+    @BeforeEach
+    void write() {
+        validator.recordWrite(2, List.of(new Change("a", "1")));
+        validator.recordWrite(3, List.of(new Change("a", "2"), new Change("b", "2")));
+        validator.recordWrite(4, List.of(new Change("a", null)));
+        validator.recordWrite(5, List.of(new Change("a", "3")));
+    }
+
+    private static Events message(ObservedEvent... events) {
+        return new Events(5, List.of(events));
+    }
+
+    private List<String> check(Request request, Response... responses) {
+        return validator.check(List.of(new Session(request, List.of(responses))), 5);
+    }
+
+    private void assertValid(Request request, Response... responses) {
+        assertEquals(List.of(), check(request, responses));
+    }
+
+    private void assertInvalid(Response... responses) {
+        assertFalse(check(ALL, responses).isEmpty());
+    }
+
+    @Test
+    void acceptsValidResponses() {
+        assertValid(ALL, message(A2), message(A3, B3), message(A4), message(A5));
+        assertValid(ALL, message(A2, A3, B3), new Progress(3), message(A4, A5), new Progress(5));
+        assertValid(new Request("b"::equals, 2, true, true, true), message(B3), new Progress(5));
+        assertValid(new Request(key -> true, 2, false, true, true), message(A4));
+        assertValid(new Request(key -> true, 5, true, true, true), message(A5));
+    }
+
+    @Test
+    void detectsDroppedEvent() {
+        assertInvalid(message(A2), message(A3, B3), message(A5));
+        assertInvalid(message(A2), message(A3), message(A4), message(A5));
+        assertInvalid(message(A2), message(A3, B3), message(A4));
+        assertInvalid(message(A3, B3), message(A4), message(A5));
+    }
+
+    @Test
+    void detectsDuplicateEvent() {
+        assertInvalid(message(A2), message(A2), message(A3, B3), message(A4), message(A5));
+        assertInvalid(message(A2, A2), message(A3, B3), message(A4), message(A5));
+        assertInvalid(message(A2), message(A3, B3), message(A3, B3), message(A4), message(A5));
+    }
+
+    @Test
+    void detectsReorderedEvents() {
+        assertInvalid(message(A3, B3), message(A2), message(A4), message(A5));
+        assertInvalid(message(A2), message(B3, A3), message(A4), message(A5));
+    }
+
+    @Test
+    void detectsRevisionSplitAcrossResponses() {
+        assertInvalid(message(A2), message(A3), message(B3), message(A4), message(A5));
+    }
+
+    @Test
+    void detectsMisplacedProgressNotification() {
+        assertInvalid(message(A2), new Progress(3), message(A3, B3), message(A4), message(A5));
+        assertFalse(
+                check(new Request(key -> true, 5, true, true, true), new Progress(4), message(A5))
+                        .isEmpty());
+    }
+
+    @Test
+    void detectsWrongEventContent() {
+        ObservedEvent value = new ObservedEvent("a", "x", 2, 2, 1, null);
+        ObservedEvent created = new ObservedEvent("a", "3", 5, 2, 1, null);
+        ObservedEvent wrongPrevValue = new ObservedEvent("a", null, 4, 0, 0, "1");
+        ObservedEvent missingPrevValue = new ObservedEvent("a", null, 4, 0, 0, null);
+        assertInvalid(message(value), message(A3, B3), message(A4), message(A5));
+        assertInvalid(message(A2), message(A3, B3), message(A4), message(created));
+        assertInvalid(message(A2), message(A3, B3), message(wrongPrevValue), message(A5));
+        assertInvalid(message(A2), message(A3, B3), message(missingPrevValue), message(A5));
+        assertInvalid(new Events(1, List.of(A2)), message(A3, B3), message(A4), message(A5));
+    }
+
+    @Test
+    void compactedWatchMayResumeAtCompactRevision() {
+        validator.recordCompaction(4);
+        Request resumed = new Request(key -> true, 4, true, true, true);
+        List<Session> both =
+                new ArrayList<>(
+                        List.of(
+                                new Session(ALL, List.of(message(A2), new Compacted(4))),
+                                new Session(resumed, List.of(message(A4), message(A5)))));
+        assertEquals(List.of(), validator.check(both, 5));
+        both.set(1, new Session(new Request(k -> true, 5, true, true, true), List.of(message(A5))));
+        assertFalse(validator.check(both, 5).isEmpty());
+    }
+
+    @Test
+    void detectsSpuriousCompactionError() {
+        assertInvalid(message(A2), message(A3, B3), new Compacted(4));
+        validator.recordCompaction(4);
+        assertInvalid(message(A2), message(A3, B3), new Compacted(4));
+    }
+
+    @Test
+    void detectsGapOnResume() {
+        Request resumed = new Request(key -> true, 4, true, true, true);
+        List<Session> watches =
+                List.of(
+                        new Session(ALL, List.of(message(A2))),
+                        new Session(resumed, List.of(message(A4), message(A5))));
+        assertFalse(validator.check(watches, 5).isEmpty());
+    }
+}

@@ -1,0 +1,65 @@
+package io.quorate.engine.simulator;
+
+import io.quorate.engine.simulator.cluster.SimulatedCluster;
+import io.quorate.engine.simulator.scenario.Scenario;
+import io.quorate.engine.simulator.scenario.SimulationResult;
+import io.quorate.engine.simulator.trace.InvariantViolationError;
+
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/**
+ * The command: {@code SEED} replays one run and tells what happened last when it breaks a promise;
+ * {@code FIRST..LAST} runs many seeds; a second argument says how many events each run has, and a
+ * third names the {@link Scenario}.
+ */
+public final class Simulate {
+    private static final long EVENTS = 20_000;
+    private static final int TRACE_LINES = 150;
+    // Kept, or the level would be collected with it.
+    private static final Logger LOGGER = Logger.getLogger("io.quorate");
+
+    private Simulate() {}
+
+    /** See the class. */
+    public static void main(String[] args) {
+        if (args.length < 1 || args.length > 3) {
+            System.err.println("usage: simulate SEED|FIRST..LAST [EVENTS [GENERAL|MEMBERSHIP]]");
+            System.exit(2);
+        }
+        LOGGER.setLevel(Level.OFF);
+        String[] seeds = args[0].split("\\.\\.");
+        long first = Long.parseLong(seeds[0]);
+        long last = Long.parseLong(seeds[seeds.length - 1]);
+        long events = args.length > 1 ? Long.parseLong(args[1]) : EVENTS;
+        Scenario scenario = args.length > 2 ? Scenario.valueOf(args[2]) : Scenario.GENERAL;
+        System.exit(run(scenario, first, last, events));
+    }
+
+    private static int run(Scenario scenario, long first, long last, long events) {
+        long start = System.nanoTime();
+        long totalEvents = 0;
+        for (long seed = first; seed <= last; seed++) {
+            SimulatedCluster cluster = new SimulatedCluster(scenario, seed);
+            try {
+                SimulationResult result = cluster.run(events);
+                totalEvents += result.events();
+                if (last - first < 100 || (seed - first) % 100 == 99) {
+                    System.out.println(result);
+                }
+            } catch (InvariantViolationError violation) {
+                System.out.println(cluster.settings());
+                System.out.println(cluster.trace().text(first == last ? 4000 : TRACE_LINES));
+                violation.printStackTrace(System.out);
+                System.out.printf("seed %d: %s%n", seed, violation.getMessage());
+                System.out.printf("replay it with: simulate %d %d %s%n", seed, events, scenario);
+                return 1;
+            }
+        }
+        double minutes = (System.nanoTime() - start) / 60e9;
+        System.out.printf(
+                "%d seeds, %,d events, %,.0f events per minute%n",
+                last - first + 1, totalEvents, totalEvents / minutes);
+        return 0;
+    }
+}

@@ -1,0 +1,246 @@
+package io.quorate.engine.simulator.cluster;
+
+import io.quorate.engine.node.Node;
+import io.quorate.engine.raft.confchange.ConfChange;
+import io.quorate.engine.raft.confchange.ConfChangeCodec;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.simulator.scenario.CrashPoint;
+import io.quorate.engine.simulator.scenario.CrashPoint.Operation;
+import io.quorate.engine.simulator.scenario.CrashPoint.Role;
+import io.quorate.engine.simulator.scenario.CrashPoint.Step;
+import io.quorate.engine.simulator.storage.LogImage;
+import io.quorate.engine.state.membership.MemberJson;
+import io.quorate.engine.state.model.Member;
+import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.LogEntry;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Crashes members at {@link CrashPoint}s. After each event it derives from every member's log,
+ * state and disk which steps the member has just completed, so the engine needs no hooks. A point
+ * is counted when the crashed member has started again.
+ */
+public final class CrashInjector {
+    private static final int TARGET_CRASHES = 3;
+
+    private final SimulatedCluster cluster;
+    private final CrashPoint target;
+    private final Map<Machine, Progress> progress = new HashMap<>();
+    private final Map<Machine, CrashPoint> crashed = new HashMap<>();
+    private final Map<CrashPoint, Integer> counts = new HashMap<>();
+    private final List<Reached> reached = new ArrayList<>();
+    private boolean enabled;
+    private int targetCrashes;
+
+    private record Reached(NodeIncarnation incarnation, CrashPoint point) {}
+
+    /** A membership change in a log, and the last step seen for it. */
+    private static final class Change {
+        private final Operation operation;
+        private final long subject;
+        private final long term;
+        private Step step;
+
+        private Change(Operation operation, long subject, long term) {
+            this.operation = operation;
+            this.subject = subject;
+            this.term = term;
+        }
+    }
+
+    /** The operations in progress on a member since its last start. */
+    private static final class Progress {
+        private final TreeMap<Long, Change> changes = new TreeMap<>();
+        private Step startStep;
+        private long appliedSeen;
+        private boolean listsItself;
+        // 0 while no snapshot is being installed.
+        private long snapshotIndex;
+        private Step snapshotStep;
+    }
+
+    CrashInjector(SimulatedCluster cluster, long seed) {
+        this.cluster = cluster;
+        this.target = target(seed);
+        this.enabled = cluster.settings().crashPointPercent() > 0;
+    }
+
+    /** Returns the point at which a seed crashes members the first few times that it is reached. */
+    public static CrashPoint target(long seed) {
+        List<CrashPoint> all = CrashPoint.all();
+        return all.get(Math.floorMod(seed, all.size()));
+    }
+
+    void stop() {
+        enabled = false;
+    }
+
+    /** Returns how often a member has restarted after a crash at each point. */
+    Map<CrashPoint, Integer> counts() {
+        return Map.copyOf(counts);
+    }
+
+    void started(NodeIncarnation incarnation) {
+        progress.put(incarnation.machine(), new Progress());
+        CrashPoint point = crashed.remove(incarnation.machine());
+        // The crash may have lost the state that it was aimed at.
+        if (point != null
+                && (point.step() != Step.EARLIER_STATE_FLUSHED
+                        || precedesOwnAddition(incarnation))) {
+            counts.merge(point, 1, Integer::sum);
+        }
+    }
+
+    void appended(NodeIncarnation incarnation, LogEntry entry) {
+        if (!enabled) return;
+        TreeMap<Long, Change> changes = progress.get(incarnation.machine()).changes;
+        changes.tailMap(entry.index()).clear();
+        EntryType type = EntryType.values()[entry.type()];
+        if (type == EntryType.NORMAL) return;
+        ConfChange change =
+                ConfChangeCodec.decode(new Entry(entry.term(), entry.index(), type, entry.data()));
+        // The entries of the initial members have no request ID.
+        if (change.id() == 0) return;
+        ConfChange.Step step = change.steps().getFirst();
+        Operation operation =
+                step.kind() == ConfChange.Kind.REMOVE_NODE
+                        ? Operation.REMOVE
+                        : MemberJson.isPromotion(change.context())
+                                ? Operation.PROMOTE
+                                : Operation.ADD;
+        changes.put(entry.index(), new Change(operation, step.id(), entry.term()));
+    }
+
+    void sendsSnapshot(NodeIncarnation sender) {
+        reach(sender, Operation.SNAPSHOT, Role.LEADER, Step.SENDING);
+    }
+
+    void receivesSnapshot(NodeIncarnation sender, NodeIncarnation receiver, long index) {
+        if (receiver.snapshotInstalls > 0 || index <= receiver.node().committedIndex()) return;
+        reach(sender, Operation.SNAPSHOT, Role.LEADER, Step.RECEIVED);
+        Progress memberProgress = progress.get(receiver.machine());
+        memberProgress.snapshotIndex = index;
+        memberProgress.snapshotStep = null;
+    }
+
+    /** Crashes some of the members that have completed a step in the last event. */
+    void afterEvent() {
+        if (!enabled) return;
+        for (Machine machine : cluster.machines()) {
+            if (!machine.isUp()) continue;
+            Progress memberProgress = progress.get(machine);
+            observeStart(machine.incarnation(), memberProgress);
+            observeChanges(machine.incarnation(), memberProgress);
+            observeSnapshot(machine.incarnation(), memberProgress);
+        }
+        for (Reached hit : reached) {
+            if (hit.incarnation.hasCrashed()) continue;
+            boolean targeted = hit.point.equals(target) && targetCrashes++ < TARGET_CRASHES;
+            if (targeted
+                    || cluster.random().nextInt(100) < cluster.settings().crashPointPercent()) {
+                cluster.trace()
+                        .add(
+                                cluster.scheduler().now(),
+                                "---- " + hit.incarnation + " crashes at " + hit.point);
+                crashed.put(hit.incarnation.machine(), hit.point);
+                cluster.nemesis().crash(hit.incarnation.machine());
+            }
+        }
+        reached.clear();
+    }
+
+    private void reach(NodeIncarnation incarnation, Operation operation, Role role, Step step) {
+        if (enabled) reached.add(new Reached(incarnation, new CrashPoint(operation, role, step)));
+    }
+
+    private void observeStart(NodeIncarnation incarnation, Progress memberProgress) {
+        Operation operation =
+                incarnation.machine().isJoiner() ? Operation.JOIN : Operation.BOOTSTRAP;
+        LogImage durable = incarnation.machine().disk().log();
+        if (durable.lastIndex() == 0) {
+            Step step =
+                    !durable.hardState.equals(HardState.EMPTY)
+                            ? Step.TERM_STORED
+                            : isPublished(incarnation) ? Step.PUBLISHED : Step.IDENTITY_STORED;
+            if (step != memberProgress.startStep) reach(incarnation, operation, Role.SUBJECT, step);
+            memberProgress.startStep = step;
+        }
+        long applied = incarnation.node().appliedIndex();
+        if (operation == Operation.JOIN
+                && !memberProgress.listsItself
+                && applied != memberProgress.appliedSeen) {
+            memberProgress.appliedSeen = applied;
+            memberProgress.listsItself = !precedesOwnAddition(incarnation);
+            if (!memberProgress.listsItself) {
+                reach(incarnation, operation, Role.SUBJECT, Step.EARLIER_STATE_FLUSHED);
+            }
+        }
+    }
+
+    private boolean isPublished(NodeIncarnation incarnation) {
+        Machine leader = cluster.leader();
+        return leader != null
+                && leader.incarnation().node().state().members().stream()
+                        .anyMatch(m ->
+                                m.id() == incarnation.machine().id() && !m.clientUrls().isEmpty());
+    }
+
+    private static boolean precedesOwnAddition(NodeIncarnation incarnation) {
+        long id = incarnation.machine().id();
+        List<Member> members = incarnation.node().state().members();
+        return !members.isEmpty()
+                && members.stream().noneMatch(member -> member.id() == id)
+                && !incarnation.node().state().isRemovedMember(id);
+    }
+
+    private void observeChanges(NodeIncarnation incarnation, Progress memberProgress) {
+        if (memberProgress.changes.isEmpty()) return;
+        Node node = incarnation.node();
+        memberProgress.changes.forEach((index, change) -> {
+            Step step = step(incarnation, index, change.term);
+            if (step == change.step) return;
+            change.step = step;
+            Role role =
+                    change.subject == node.memberId()
+                            ? Role.SUBJECT
+                            : node.leader() == node.memberId() ? Role.LEADER : Role.OTHER;
+            reach(incarnation, change.operation, role, step);
+        });
+        memberProgress.changes.values().removeIf(change -> change.step == Step.FLUSHED);
+    }
+
+    private static Step step(NodeIncarnation incarnation, long index, long term) {
+        if (index <= incarnation.store().durableApplied().index()) return Step.FLUSHED;
+        if (index <= incarnation.node().appliedIndex()) return Step.APPLIED;
+        if (index <= incarnation.node().committedIndex()) return Step.COMMITTED;
+        return incarnation.machine().disk().log().contains(index, term)
+                ? Step.DURABLE
+                : Step.APPENDED;
+    }
+
+    private void observeSnapshot(NodeIncarnation incarnation, Progress memberProgress) {
+        long index = memberProgress.snapshotIndex;
+        if (index == 0) return;
+        Step step = snapshotStep(incarnation, index);
+        if (step != null && step != memberProgress.snapshotStep) {
+            reach(incarnation, Operation.SNAPSHOT, Role.SUBJECT, step);
+        }
+        memberProgress.snapshotStep = step;
+        if (incarnation.snapshotInstalls == 0) memberProgress.snapshotIndex = 0;
+    }
+
+    /** Returns null between two steps, and for a snapshot that was dropped. */
+    private static Step snapshotStep(NodeIncarnation incarnation, long index) {
+        if (incarnation.log().baseIndex() == index) return Step.LOG_RESET;
+        if (incarnation.snapshotInstalls == 0) return null;
+        if (incarnation.store().applied().index() == index) return Step.STATE_REPLACED;
+        if (incarnation.node().committedIndex() < index) return Step.RECEIVED;
+        return incarnation.machine().disk().isSynced() ? Step.TERM_STORED : null;
+    }
+}

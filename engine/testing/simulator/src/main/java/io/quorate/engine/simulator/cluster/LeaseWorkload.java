@@ -1,0 +1,194 @@
+package io.quorate.engine.simulator.cluster;
+
+import io.quorate.engine.node.Node;
+import io.quorate.engine.simulator.trace.InvariantViolationError;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.EtcdException;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.random.RandomGenerator;
+
+/**
+ * Clients that are granted leases, hang a key on each, renew some for a while, and revoke some. No
+ * lease that was granted or renewed ends before its time, by the slowest reading of all clocks; in
+ * the end all of them do, and their keys with them (T13).
+ */
+final class LeaseWorkload {
+    private static final String KEY_PREFIX = "lease";
+    private static final double MAX_CLOCK_RATE_RATIO = 1.11;
+    private static final long MILLI = 1_000_000;
+    private static final long SECOND = 1_000 * MILLI;
+
+    private final SimulatedCluster cluster;
+    private final RandomGenerator random;
+    private final Map<String, TrackedLease> leasesByKey = new HashMap<>();
+    private boolean stopped;
+    private long ids;
+
+    LeaseWorkload(SimulatedCluster cluster) {
+        this.cluster = cluster;
+        this.random = cluster.random();
+    }
+
+    void start() {
+        scheduleNext();
+    }
+
+    /** From now on none is granted or renewed. */
+    void stop() {
+        stopped = true;
+    }
+
+    private void scheduleNext() {
+        long meanDelay = cluster.settings().thinkNanos() * 8;
+        cluster.scheduler().schedule(1 + random.nextLong(2 * meanDelay), new NextGrant(this));
+    }
+
+    private record NextGrant(LeaseWorkload workload) implements EventScheduler.Action {
+        @Override
+        public void run() {
+            if (!workload.stopped) {
+                workload.grant();
+                workload.scheduleNext();
+            }
+        }
+
+        @Override
+        public String toString() {
+            return "a client wants a lease";
+        }
+    }
+
+    /** What a client knows of its lease. */
+    private static final class TrackedLease {
+        private final long id;
+        private final long seconds;
+        private long validFrom;
+        private long clockJumpsAtRenewal;
+        private boolean acknowledged;
+        private boolean revoked;
+
+        private TrackedLease(long id, long seconds) {
+            this.id = id;
+            this.seconds = seconds;
+        }
+    }
+
+    private void grant() {
+        Node node = randomNode();
+        if (node == null) {
+            return;
+        }
+        TrackedLease lease = new TrackedLease(++ids, node.minLeaseTtl() + random.nextInt(15));
+        long requestTime = cluster.scheduler().now();
+        long clockJumps = cluster.totalClockJumps();
+        leasesByKey.put(KEY_PREFIX + lease.id, lease);
+        onSuccess(
+                node.grantLease(lease.id, lease.seconds),
+                () -> {
+                    granted(lease, requestTime, clockJumps);
+                    Node next = randomNode();
+                    if (next != null) {
+                        byte[] key = RegisterWorkload.bytes(KEY_PREFIX + lease.id);
+                        byte[] value = RegisterWorkload.bytes("held");
+                        onSuccess(
+                                next.propose(
+                                        new Command.Put(key, value, lease.id, false, false, false)),
+                                () -> scheduleMaintenance(lease));
+                    }
+                });
+    }
+
+    private void granted(TrackedLease lease, long requestTime, long clockJumps) {
+        lease.acknowledged = true;
+        lease.validFrom = Math.max(lease.validFrom, requestTime);
+        lease.clockJumpsAtRenewal = clockJumps;
+    }
+
+    private void scheduleMaintenance(TrackedLease lease) {
+        long wait = random.nextLong(lease.seconds * SECOND);
+        cluster.scheduler().schedule(wait, new Maintain(this, lease));
+    }
+
+    private record Maintain(LeaseWorkload workload, TrackedLease lease)
+            implements EventScheduler.Action {
+        @Override
+        public void run() {
+            workload.maintain(lease);
+        }
+
+        @Override
+        public String toString() {
+            return "a client looks after lease " + lease.id;
+        }
+    }
+
+    private void maintain(TrackedLease lease) {
+        Node node = randomNode();
+        if (stopped || node == null) {
+            return;
+        }
+        int roll = random.nextInt(10);
+        if (roll == 0) {
+            lease.revoked = true;
+            onSuccess(node.propose(new Command.LeaseRevoke(lease.id)), () -> {});
+        } else if (roll < 8) {
+            Machine leader = cluster.leader();
+            Node target = leader == null ? node : leader.incarnation().node();
+            long requestTime = cluster.scheduler().now();
+            long clockJumps = cluster.totalClockJumps();
+            target.renewLease(lease.id)
+                    .whenComplete((seconds, thrown) -> {
+                        requireEtcdError(thrown);
+                        if (thrown == null && seconds > 0) {
+                            granted(lease, requestTime, clockJumps);
+                            scheduleMaintenance(lease);
+                        }
+                    });
+        }
+    }
+
+    /** A watch saw that this key is gone. */
+    void keyDeleted(String key) {
+        TrackedLease lease = leasesByKey.remove(key);
+        if (lease == null || lease.revoked || !lease.acknowledged) {
+            return;
+        }
+        double elapsed = (cluster.scheduler().now() - lease.validFrom) * MAX_CLOCK_RATE_RATIO;
+        double jumped = cluster.totalClockJumps() - lease.clockJumpsAtRenewal;
+        if (elapsed + jumped < lease.seconds * SECOND) {
+            throw new InvariantViolationError(
+                    "lease %d of %d s ended %d ms after it was granted or renewed"
+                            .formatted(
+                                    lease.id,
+                                    lease.seconds,
+                                    (cluster.scheduler().now() - lease.validFrom) / MILLI));
+        }
+    }
+
+    private Node randomNode() {
+        List<Machine> up = cluster.machines().stream().filter(Machine::isUp).toList();
+        return up.isEmpty() ? null : up.get(random.nextInt(up.size())).incarnation().node();
+    }
+
+    private void onSuccess(CompletableFuture<?> response, Runnable action) {
+        response.whenComplete((done, thrown) -> {
+            requireEtcdError(thrown);
+            if (thrown == null) {
+                action.run();
+            }
+        });
+    }
+
+    private void requireEtcdError(Throwable thrown) {
+        Throwable cause = thrown instanceof CompletionException e ? e.getCause() : thrown;
+        if (cause != null && !(cause instanceof EtcdException)) {
+            throw cluster.report(
+                    new InvariantViolationError("a client was told of " + cause, cause));
+        }
+    }
+}

@@ -1,0 +1,175 @@
+package io.quorate.engine.simulator.cluster;
+
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.NodeListener;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.node.membership.FirstStartValidator;
+import io.quorate.engine.node.runtime.NodeRuntime;
+import io.quorate.engine.state.model.Member;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.StateStore;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The place of one member: its name, its disk, and the life that it leads, if any. */
+final class Machine {
+    private final SimulatedCluster cluster;
+    private final String name;
+    private final VirtualDisk disk;
+    private final Optional<ExistingCluster> join;
+    private final long id;
+    private int starts;
+    private NodeIncarnation incarnation;
+    private boolean retired;
+
+    /** Revision that its watch has come to; the first one has no events. */
+    long watchedRevision = 1;
+
+    Machine(SimulatedCluster cluster, String name, long id, Optional<ExistingCluster> join) {
+        this.cluster = cluster;
+        this.name = name;
+        this.id = id;
+        this.join = join;
+        this.disk =
+                new VirtualDisk(
+                        cluster.scheduler(),
+                        cluster.random(),
+                        name,
+                        cluster.storageFactory().create(name, cluster.random()),
+                        cluster.settings().commitsPerFlush());
+    }
+
+    static String url(String name) {
+        return "http://" + name + ":2380";
+    }
+
+    String name() {
+        return name;
+    }
+
+    /** Id of the member. */
+    long id() {
+        return id;
+    }
+
+    VirtualDisk disk() {
+        return disk;
+    }
+
+    /** The present life; null while the machine is down. */
+    NodeIncarnation incarnation() {
+        return incarnation;
+    }
+
+    boolean isUp() {
+        return incarnation != null;
+    }
+
+    /** Whether its member was removed for good. */
+    boolean isRetired() {
+        return retired;
+    }
+
+    /** Whether the member was added to a running cluster. */
+    boolean isJoiner() {
+        return join.isPresent();
+    }
+
+    void start() {
+        if (starts == 0 && cluster.settings().crashPointPercent() > 0) {
+            cluster.nemesis().delayFirstWrite(this);
+        }
+        incarnation = new NodeIncarnation(cluster, this, ++starts);
+        cluster.network().onStart(incarnation);
+        cluster.crashes().started(incarnation);
+    }
+
+    /**
+     * Starts the replica as the server does: only a first start uses the initial cluster, and it
+     * runs the checks of {@link FirstStartValidator}.
+     */
+    Node startNode(
+            RaftLog log,
+            StateStore store,
+            MetricRegistry metrics,
+            NodeListener listener,
+            NodeRuntime runtime) {
+        SimulationSettings settings = cluster.settings();
+        List<String> urls = List.of(url(name));
+        boolean first = FirstStartValidator.isPending(log, store.applied());
+        NodeConfig config =
+                new NodeConfig(
+                        name,
+                        List.of("http://client-of-" + name + ":2379"),
+                        urls,
+                        first ? settings.initialCluster() : Map.of(name, urls),
+                        "simulation",
+                        settings.snapshotCount(),
+                        settings.catchUpEntries(),
+                        NodeConfig.DEFAULT_MAX_LOG_BYTES,
+                        NodeConfig.DEFAULT_TICK,
+                        NodeConfig.DEFAULT_ELECTION_TICKS,
+                        NodeConfig.DEFAULT_MAX_REQUEST_BYTES,
+                        settings.preVote(),
+                        false);
+        var clusterSettings =
+                new ClusterSettings(
+                        Optional.of(cluster.network()::open),
+                        settings.strictReconfigCheck(),
+                        2,
+                        first ? checkFirstStart(log, urls) : Optional.empty(),
+                        false,
+                        true);
+        return Node.start(config, clusterSettings, log, store, metrics, listener, runtime);
+    }
+
+    private Optional<ExistingCluster> checkFirstStart(RaftLog log, List<String> urls) {
+        var checks = new FirstStartValidator(Optional.ofNullable(log.identity()), this::probe);
+        if (join.isEmpty()) {
+            checks.requireNotBootstrapped(id);
+            return Optional.empty();
+        }
+        // The command line lists the members at the time of the first start, and never changes.
+        var configured = join.get().members().stream().map(Member::peerUrls).toList();
+        return Optional.of(checks.clusterToJoin(urls, configured, List::equals));
+    }
+
+    /** Returns the member list of the first peer that has one, however far that peer lags. */
+    private Optional<ExistingCluster> probe() {
+        if (starts == 1 && join.isPresent()) return join;
+        return cluster.machines().stream()
+                .filter(Machine::isUp)
+                .map(peer -> peer.incarnation.node())
+                .map(node -> new ExistingCluster(node.clusterId(), node.state().members()))
+                .filter(existing -> !existing.members().isEmpty())
+                .findFirst();
+    }
+
+    /** The power fails, if it was on. */
+    void crash() {
+        if (incarnation == null) {
+            return;
+        }
+        NodeIncarnation crashed = incarnation;
+        incarnation = null;
+        crashed.markCrashed();
+        disk.crash();
+        cluster.network().onCrash(crashed);
+        cluster.clients().onCrash(crashed);
+    }
+
+    void retire() {
+        crash();
+        retired = true;
+    }
+
+    @Override
+    public String toString() {
+        return name;
+    }
+}

@@ -1,0 +1,350 @@
+package io.quorate.engine.simulator.cluster;
+
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.Member;
+
+import java.util.List;
+import java.util.Map;
+import java.util.random.RandomGenerator;
+
+/** Makes things go wrong, and changes the cluster meanwhile. */
+public final class Nemesis {
+    private static final long MILLI = 1_000_000;
+    private static final int MAX_MACHINES = 12;
+
+    private final SimulatedCluster cluster;
+    private final RandomGenerator random;
+    private boolean stopped;
+    private int joined;
+
+    Nemesis(SimulatedCluster cluster) {
+        this.cluster = cluster;
+        this.random = cluster.random();
+    }
+
+    /** What may go wrong, and how often in an average world. */
+    public enum Fault {
+        CRASH(10),
+        CRASH_ALL(2),
+        CRASH_LEADER(8),
+        CRASH_IN_WRITE(10),
+        PAUSE(8),
+        PAUSE_LEADER(6),
+        PAUSE_LEADER_IN_READ_ROUND(16),
+        PARTITION(10),
+        ISOLATE_LEADER(8),
+        ISOLATE_STARVED_LEADER(8),
+        ONE_WAY_PARTITION(4),
+        CLOCK_JUMP(4),
+        WALL_CLOCK_STEP(4),
+        DISK_STALL(6),
+        DISK_FULL(6),
+        SLOW_LOOPS(6),
+        TRANSFER(6),
+        ADD_MEMBER(3),
+        ADD_LEARNER(3),
+        PROMOTE(6),
+        REMOVE_MEMBER(4),
+        CHANGE_MANY(4),
+        COMPACT(4);
+
+        private final int weight;
+
+        Fault(int weight) {
+            this.weight = weight;
+        }
+
+        int weight() {
+            return weight;
+        }
+    }
+
+    void start() {
+        scheduleNext();
+    }
+
+    void stop() {
+        stopped = true;
+    }
+
+    private void scheduleNext() {
+        long wait = 1 + random.nextLong(2 * cluster.settings().faultNanos());
+        Fault fault = randomFault();
+        cluster.scheduler().schedule(wait, new Injection(this, fault));
+    }
+
+    private Fault randomFault() {
+        Map<Fault, Integer> weights = cluster.settings().faults();
+        int roll = random.nextInt(weights.values().stream().mapToInt(w -> w).sum());
+        for (Map.Entry<Fault, Integer> weight : weights.entrySet()) {
+            roll -= weight.getValue();
+            if (roll < 0) {
+                return weight.getKey();
+            }
+        }
+        throw new AssertionError("weights do not add up");
+    }
+
+    private record Injection(Nemesis nemesis, Fault fault) implements EventScheduler.Action {
+        @Override
+        public void run() {
+            if (!nemesis.stopped) {
+                nemesis.inject(fault);
+                nemesis.scheduleNext();
+            }
+        }
+
+        @Override
+        public String toString() {
+            return "---- " + fault;
+        }
+    }
+
+    private long duration() {
+        return (10 + random.nextInt(random.nextBoolean() ? 500 : 6000)) * MILLI;
+    }
+
+    /** Longer than it takes to elect somebody else, most likely. */
+    private long longDuration() {
+        return (2500 + random.nextInt(3500)) * MILLI;
+    }
+
+    private void inject(Fault fault) {
+        List<Machine> up = cluster.machines().stream().filter(Machine::isUp).toList();
+        if (up.isEmpty()) {
+            return;
+        }
+        Machine victim = up.get(random.nextInt(up.size()));
+        Machine leader = cluster.leader() == null ? victim : cluster.leader();
+        switch (fault) {
+            case CRASH -> crash(victim);
+            case CRASH_LEADER -> crash(leader);
+            case CRASH_IN_WRITE -> victim.disk().onNextWrite(new PowerFailure(this, victim));
+            case CRASH_ALL -> up.forEach(this::crash);
+            case PAUSE -> victim.incarnation().pause(duration());
+            case PAUSE_LEADER -> leader.incarnation().pause(duration());
+            case PAUSE_LEADER_IN_READ_ROUND -> {
+                // It wakes up to answers from before another member took over, which must be awake.
+                if (up.stream().noneMatch(machine -> machine.incarnation().isPaused())) {
+                    leader.incarnation().pauseInNextReadRound(longDuration());
+                }
+            }
+            case PARTITION -> partition();
+            case ISOLATE_LEADER -> isolate(leader);
+            case ISOLATE_STARVED_LEADER -> {
+                // It answers, but hardly notices how time goes by, nor that it is alone.
+                leader.incarnation().starveTicks(duration());
+                isolate(leader);
+            }
+            case ONE_WAY_PARTITION ->
+                    cutTemporarily(victim, up.get(random.nextInt(up.size())), false);
+            case CLOCK_JUMP ->
+                    victim.incarnation().jumpClock(duration() * (1 + random.nextInt(20)));
+            case WALL_CLOCK_STEP ->
+                    victim.incarnation().stepWallClock(random.nextInt(-86_400, 86_400));
+            case DISK_STALL -> victim.disk().stall(duration());
+            case DISK_FULL -> {
+                victim.disk().fill(duration());
+                cluster.scheduler().schedule(duration(), new Disarm(cluster));
+            }
+            case SLOW_LOOPS -> victim.incarnation().slowDown(duration());
+            case TRANSFER -> leader.incarnation().node().moveLeader(victim.id());
+            case ADD_MEMBER -> add(victim, false);
+            case ADD_LEARNER -> add(victim, true);
+            case PROMOTE -> promote(leader);
+            case REMOVE_MEMBER -> remove(victim);
+            case CHANGE_MANY -> {
+                for (int i = random.nextInt(4); i >= 0; i--) {
+                    if (random.nextBoolean()) {
+                        add(leader, false);
+                    } else {
+                        remove(leader);
+                    }
+                }
+            }
+            case COMPACT -> compact(victim);
+        }
+    }
+
+    /** A new leader finds the disks of the others busy, so that it leads before it commits. */
+    void onElected(Machine leader) {
+        if (stopped || random.nextInt(100) >= cluster.settings().busyElectionPercent()) {
+            return;
+        }
+        for (Machine other : cluster.machines()) {
+            if (other != leader && other.isUp()) {
+                other.disk().stall((50 + random.nextInt(800)) * MILLI);
+            }
+        }
+    }
+
+    /** Lets a new member talk to the others before its first log record is durable, sometimes. */
+    void delayFirstWrite(Machine machine) {
+        switch (random.nextInt(4)) {
+            case 0 -> machine.disk().stall(duration());
+            case 1 -> {
+                long nanos = longDuration();
+                machine.disk().fill(nanos);
+                cluster.scheduler().schedule(2 * nanos, new Disarm(cluster));
+            }
+            default -> {}
+        }
+    }
+
+    /** Clears what alarms there are, until there are none. */
+    private record Disarm(SimulatedCluster cluster) implements EventScheduler.Action {
+        @Override
+        public void run() {
+            if (!cluster.disarm()) {
+                cluster.scheduler().schedule(200 * MILLI, this);
+            }
+        }
+
+        @Override
+        public String toString() {
+            return "---- alarms are cleared";
+        }
+    }
+
+    /** Crashes a member and starts it again later. */
+    void crash(Machine machine) {
+        machine.crash();
+        cluster.scheduler().schedule(duration(), new Restart(machine));
+    }
+
+    private record PowerFailure(Nemesis nemesis, Machine machine) implements EventScheduler.Action {
+        @Override
+        public void run() {
+            if (!nemesis.stopped) {
+                nemesis.crash(machine);
+            }
+        }
+
+        @Override
+        public String toString() {
+            return machine.name() + ": the power fails in a write";
+        }
+    }
+
+    private record Restart(Machine machine) implements EventScheduler.Action {
+        @Override
+        public void run() {
+            if (!machine.isUp() && !machine.isRetired()) {
+                machine.start();
+            }
+        }
+
+        @Override
+        public String toString() {
+            return machine.name() + ": starts";
+        }
+    }
+
+    private void partition() {
+        cluster.network().heal();
+        List<Machine> machines = cluster.machines();
+        boolean[] side = new boolean[machines.size()];
+        for (int i = 0; i < side.length; i++) {
+            side[i] = random.nextBoolean();
+        }
+        for (int i = 0; i < side.length; i++) {
+            for (int j = 0; j < side.length; j++) {
+                if (side[i] != side[j]) {
+                    cluster.network().cut(machines.get(i).id(), machines.get(j).id());
+                }
+            }
+        }
+        healLater();
+    }
+
+    private void isolate(Machine victim) {
+        for (Machine other : cluster.machines()) {
+            if (other != victim) {
+                cluster.network().cut(victim.id(), other.id());
+                cluster.network().cut(other.id(), victim.id());
+            }
+        }
+        healLater();
+    }
+
+    private void cutTemporarily(Machine from, Machine to, boolean both) {
+        if (from != to) {
+            cluster.network().cut(from.id(), to.id());
+            if (both) {
+                cluster.network().cut(to.id(), from.id());
+            }
+            healLater();
+        }
+    }
+
+    private void healLater() {
+        cluster.scheduler().schedule(duration(), new Heal(cluster));
+    }
+
+    private record Heal(SimulatedCluster cluster) implements EventScheduler.Action {
+        @Override
+        public void run() {
+            cluster.network().heal();
+        }
+
+        @Override
+        public String toString() {
+            return "---- the network is whole";
+        }
+    }
+
+    private void add(Machine machine, boolean learner) {
+        if (cluster.machines().size() >= MAX_MACHINES) {
+            return;
+        }
+        String name = "j" + ++joined;
+        List<String> urls = List.of(Machine.url(name));
+        long id = MemberIds.joiningMember(urls, joined);
+        Node node = machine.incarnation().node();
+        node.reconfigure(new Command.MemberAdd(new Member(id, "", urls, List.of(), learner)));
+        cluster.scheduler().schedule(duration(), new Join(cluster, name, id));
+    }
+
+    /** The new member starts once the cluster knows it, if it ever does. */
+    private record Join(SimulatedCluster cluster, String name, long id)
+            implements EventScheduler.Action {
+        @Override
+        public void run() {
+            cluster.join(name, id);
+        }
+
+        @Override
+        public String toString() {
+            return name + ": joins if it may";
+        }
+    }
+
+    private void promote(Machine leader) {
+        Node node = leader.incarnation().node();
+        List<Member> learners = node.state().members().stream().filter(Member::learner).toList();
+        // A follower would ask the leader over HTTP, which is not simulated.
+        if (!learners.isEmpty() && node.leader() == node.memberId()) {
+            long learner = learners.get(random.nextInt(learners.size())).id();
+            node.reconfigure(new Command.MemberPromote(learner));
+        }
+    }
+
+    private void remove(Machine machine) {
+        Node node = machine.incarnation().node();
+        List<Member> members = node.state().members();
+        if (members.size() > 1) {
+            long victim = members.get(random.nextInt(members.size())).id();
+            node.reconfigure(new Command.MemberRemove(victim));
+        }
+    }
+
+    private void compact(Machine machine) {
+        Node node = machine.incarnation().node();
+        long revision = node.state().revision() - random.nextInt(20);
+        if (revision > 0) {
+            node.propose(new Command.Compact(revision, false));
+        }
+    }
+}

@@ -1,0 +1,376 @@
+package io.quorate.engine.simulator.cluster;
+
+import io.quorate.engine.checker.LinearizabilityChecker;
+import io.quorate.engine.checker.Operation;
+import io.quorate.engine.checker.RegisterModel;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.simulator.trace.InvariantViolationError;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.RangeResult;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.random.RandomGenerator;
+
+/** Clients that read, write, and compare and set registers, and remember what they saw. */
+final class RegisterWorkload {
+    private static final byte[] NO_RANGE_END = {};
+    private static final long MILLI = 1_000_000;
+
+    /** Errors that say that nothing was done, nor ever will be. */
+    private static final Set<EtcdError> DEFINITE_FAILURES =
+            Set.of(
+                    EtcdError.TOO_MANY_REQUESTS,
+                    EtcdError.NO_SPACE,
+                    EtcdError.REQUEST_TOO_LARGE,
+                    EtcdError.USER_EMPTY,
+                    EtcdError.PERMISSION_DENIED,
+                    EtcdError.AUTH_OLD_REVISION);
+
+    private final SimulatedCluster cluster;
+    private final RandomGenerator random;
+    private final Map<String, List<Operation<RegisterModel.Input, RegisterModel.Output>>>
+            histories = new TreeMap<>();
+    private final Map<String, String> lastWritten = new TreeMap<>();
+    private final List<Call> pending = new ArrayList<>();
+    private boolean stopped;
+    private int values;
+    private int clients;
+    private long completed;
+    private long indeterminate;
+    private long rejected;
+
+    RegisterWorkload(SimulatedCluster cluster) {
+        this.cluster = cluster;
+        this.random = cluster.random();
+    }
+
+    void start() {
+        for (int i = 0; i < cluster.settings().clients(); i++) {
+            addClient();
+        }
+    }
+
+    private void addClient() {
+        int client = ++clients;
+        scheduleNext(client);
+    }
+
+    private void scheduleNext(int client) {
+        long wait = 1 + random.nextLong(2 * cluster.settings().thinkNanos());
+        cluster.scheduler().schedule(wait, new NextAction(this, client));
+    }
+
+    /** Those that wait for an answer go on waiting; nobody asks anything new. */
+    void stop() {
+        stopped = true;
+    }
+
+    boolean isIdle() {
+        return pending.isEmpty();
+    }
+
+    long completed() {
+        return completed;
+    }
+
+    long indeterminate() {
+        return indeterminate;
+    }
+
+    long rejected() {
+        return rejected;
+    }
+
+    /** By key. */
+    Map<String, List<Operation<RegisterModel.Input, RegisterModel.Output>>> histories() {
+        return histories;
+    }
+
+    private record NextAction(RegisterWorkload workload, int client)
+            implements EventScheduler.Action {
+        @Override
+        public void run() {
+            workload.act(client);
+        }
+
+        @Override
+        public String toString() {
+            return "client " + client + " acts";
+        }
+    }
+
+    private void act(int client) {
+        if (stopped) {
+            return;
+        }
+        List<Machine> up = cluster.machines().stream().filter(Machine::isUp).toList();
+        if (up.isEmpty()) {
+            scheduleNext(client);
+            return;
+        }
+        NodeIncarnation incarnation = up.get(random.nextInt(up.size())).incarnation();
+        String key = "k" + random.nextInt(cluster.settings().keys());
+        Call call = new Call(this, client, incarnation, key, randomInput(key));
+        cluster.scheduler().schedule(0, incarnation, call);
+        long timeout = (200 + random.nextInt(9000)) * MILLI;
+        cluster.scheduler().schedule(timeout, new Timeout(call));
+        pending.add(call);
+    }
+
+    private RegisterModel.Input randomInput(String key) {
+        int roll = random.nextInt(100);
+        if (roll < 45) {
+            return new RegisterModel.Read();
+        }
+        if (roll < 48) {
+            return new RegisterModel.Write(null);
+        }
+        String old = lastWritten.get(key);
+        String value = "v" + ++values;
+        lastWritten.put(key, value);
+        return roll < 75
+                ? new RegisterModel.Write(value)
+                : new RegisterModel.CompareAndSwap(old, value);
+    }
+
+    /** One operation on its way. */
+    private static final class Call implements EventScheduler.Action {
+        private final RegisterWorkload workload;
+        private final int client;
+        private final NodeIncarnation incarnation;
+        private final String key;
+        private final RegisterModel.Input input;
+        private final long callTime;
+        private boolean finished;
+
+        private Call(
+                RegisterWorkload workload,
+                int client,
+                NodeIncarnation incarnation,
+                String key,
+                RegisterModel.Input input) {
+            this.workload = workload;
+            this.client = client;
+            this.incarnation = incarnation;
+            this.key = key;
+            this.input = input;
+            this.callTime = workload.cluster.scheduler().eventCount();
+        }
+
+        @Override
+        public void run() {
+            if (!finished) {
+                workload.send(this);
+            }
+        }
+
+        @Override
+        public long source() {
+            return client;
+        }
+
+        @Override
+        public String toString() {
+            return "client %d at %s: %s %s".formatted(client, incarnation, key, input);
+        }
+    }
+
+    private record Timeout(Call call) implements EventScheduler.Action {
+        @Override
+        public void run() {
+            call.workload.abandon(call);
+        }
+
+        @Override
+        public String toString() {
+            return "client " + call.client + (call.finished ? " is done" : " gives up");
+        }
+    }
+
+    private void send(Call call) {
+        Node node = call.incarnation.node();
+        byte[] key = bytes(call.key);
+        Caller caller = cluster.authWorkload().caller(call.client, node);
+        CompletableFuture<RegisterModel.Output> output =
+                switch (call.input) {
+                    case RegisterModel.Read read -> {
+                        long committed = cluster.checker().committed();
+                        yield node.readBarrier()
+                                .thenApply(ignored -> {
+                                    checkReadIsFresh(call.incarnation, committed);
+                                    return RegisterModel.Output.observed(read(node, caller, key));
+                                });
+                    }
+                    case RegisterModel.Write(String value) ->
+                            node.propose(
+                                            value == null
+                                                    ? new Command.DeleteRange(
+                                                            key, NO_RANGE_END, false)
+                                                    : put(key, value),
+                                            caller)
+                                    .thenApply(done -> RegisterModel.Output.WRITTEN);
+                    case RegisterModel.CompareAndSwap(String expected, String value) ->
+                            node.propose(compareAndSwap(key, expected, value), caller)
+                                    .thenApply(RegisterWorkload::casOutput);
+                };
+        output.whenComplete((response, thrown) -> {
+            if (thrown == null) {
+                completed(call, response);
+            } else if (isDefiniteFailure(thrown)) {
+                rejected(call);
+            } else {
+                abandon(call);
+            }
+        });
+    }
+
+    /** Futures would keep the violation to themselves. */
+    private void checkReadIsFresh(NodeIncarnation incarnation, long committed) {
+        try {
+            cluster.checker().checkRead(incarnation, committed);
+        } catch (InvariantViolationError violation) {
+            throw cluster.report(violation);
+        }
+    }
+
+    private boolean isDefiniteFailure(Throwable thrown) {
+        return switch (thrown) {
+            case CompletionException wrapper -> isDefiniteFailure(wrapper.getCause());
+            case EtcdException rejection -> DEFINITE_FAILURES.contains(rejection.error());
+            default ->
+                    throw cluster.report(
+                            new InvariantViolationError("a client was told of " + thrown, thrown));
+        };
+    }
+
+    static Command.Put put(byte[] key, String value) {
+        return new Command.Put(key, bytes(value), 0, false, false, false);
+    }
+
+    private static Command compareAndSwap(byte[] key, String expected, String value) {
+        Command.Compare compare =
+                expected == null
+                        ? new Command.Compare(
+                                key,
+                                NO_RANGE_END,
+                                Command.Target.VERSION,
+                                Command.Relation.EQUAL,
+                                0,
+                                NO_RANGE_END)
+                        : new Command.Compare(
+                                key,
+                                NO_RANGE_END,
+                                Command.Target.VALUE,
+                                Command.Relation.EQUAL,
+                                0,
+                                bytes(expected));
+        return new Command.Txn(
+                List.of(compare),
+                List.of(new Command.PutOp(put(key, value))),
+                List.of(new Command.RangeOp(RangeQuery.single(key))));
+    }
+
+    private static RegisterModel.Output casOutput(Result result) {
+        Result.Txn txn = (Result.Txn) result;
+        return txn.succeeded()
+                ? RegisterModel.Output.WRITTEN
+                : RegisterModel.Output.observed(
+                        value(((Result.RangeOpResult) txn.results().getFirst()).range()));
+    }
+
+    /** As the service reads: it looks at the right before, and whether it still holds after. */
+    private static String read(Node node, Caller caller, byte[] key) {
+        RangeQuery query = RangeQuery.single(key);
+        node.state().auth().requireRead(caller, query);
+        String value = value(node.state().range(query));
+        node.state().auth().requireCurrentRevision(caller);
+        return value;
+    }
+
+    private static String value(RangeResult range) {
+        List<KeyValue> found = range.kvs();
+        return found.isEmpty()
+                ? null
+                : new String(found.getFirst().value(), StandardCharsets.UTF_8);
+    }
+
+    static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private void completed(Call call, RegisterModel.Output output) {
+        if (finish(call)) {
+            completed++;
+            recordOperation(call, output);
+            scheduleNext(call.client);
+        }
+    }
+
+    private void rejected(Call call) {
+        if (finish(call)) {
+            rejected++;
+            scheduleNext(call.client);
+        }
+    }
+
+    /** Nobody knows what became of it; another client takes the place of this one. */
+    private void abandon(Call call) {
+        if (finish(call)) {
+            indeterminate++;
+            recordOperation(call, null);
+            addClient();
+        }
+    }
+
+    private boolean finish(Call call) {
+        boolean ended = !call.finished;
+        call.finished = true;
+        pending.remove(call);
+        return ended;
+    }
+
+    private void recordOperation(Call call, RegisterModel.Output output) {
+        histories
+                .computeIfAbsent(call.key, key -> new ArrayList<>())
+                .add(
+                        new Operation<>(
+                                call.client,
+                                call.input,
+                                output,
+                                call.callTime,
+                                cluster.scheduler().eventCount()));
+    }
+
+    /** Clients that waited for an answer of this life will not get one. */
+    void onCrash(NodeIncarnation incarnation) {
+        List.copyOf(pending).stream()
+                .filter(call -> call.incarnation == incarnation)
+                .forEach(this::abandon);
+    }
+
+    /** Whether what the clients saw is what registers do. */
+    void check() {
+        List.copyOf(pending).forEach(this::abandon);
+        histories.forEach((key, history) -> {
+            var failure =
+                    LinearizabilityChecker.check(new RegisterModel(), RegisterModel.prune(history));
+            if (failure.isPresent()) {
+                throw new InvariantViolationError(
+                        "linearizability of " + key + ": " + failure.get());
+            }
+        });
+    }
+}

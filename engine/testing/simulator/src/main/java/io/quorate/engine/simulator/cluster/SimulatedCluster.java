@@ -1,0 +1,424 @@
+package io.quorate.engine.simulator.cluster;
+
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.simulator.scenario.Scenario;
+import io.quorate.engine.simulator.scenario.SimulationResult;
+import io.quorate.engine.simulator.storage.MemoryStableStorage;
+import io.quorate.engine.simulator.storage.StableStorage;
+import io.quorate.engine.simulator.trace.EventTrace;
+import io.quorate.engine.simulator.trace.InvariantViolationError;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.Member;
+import io.quorate.engine.state.mvcc.KvHash;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+
+/** A cluster, its clients and its troubles. */
+public final class SimulatedCluster {
+    private static final long SECOND = 1_000_000_000;
+    private static final long RECOVERY_TIMEOUT = 120 * SECOND;
+    // Members may keep each other busy for ever; a world heals in some thousand events.
+    private static final long MAX_RECOVERY_EVENTS = 200_000;
+
+    private final long seed;
+    private final StableStorage.Factory storageFactory;
+    private final RandomGenerator random;
+    private final EventTrace trace = new EventTrace();
+    private final EventScheduler scheduler;
+    private final SimulationSettings settings;
+    private final InvariantChecker checker = new InvariantChecker();
+    private final SimulatedNetwork network;
+    private final RegisterWorkload clients;
+    private final Nemesis nemesis;
+    private final CrashInjector crashes;
+    private final AuthWorkload authWorkload;
+    private final WatchWorkload watches;
+    private final LeaseWorkload leases;
+    private final V2Workload v2Workload;
+    private final List<Machine> machines = new ArrayList<>();
+    private final Set<Long> retired = new HashSet<>();
+    private long totalClockJumps;
+    private boolean finalWriteDone;
+    private InvariantViolationError firstViolation;
+
+    public SimulatedCluster(Scenario scenario, long seed) {
+        this(scenario, seed, (machine, random) -> new MemoryStableStorage(random));
+    }
+
+    /**
+     * @param storageFactory keep the logs
+     */
+    SimulatedCluster(Scenario scenario, long seed, StableStorage.Factory storageFactory) {
+        this.seed = seed;
+        this.storageFactory = storageFactory;
+        this.random = new SplittableRandom(seed);
+        this.scheduler = new EventScheduler(trace);
+        this.settings = SimulationSettings.draw(scenario, random);
+        this.crashes = new CrashInjector(this, seed);
+        this.network = new SimulatedNetwork(this);
+        this.clients = new RegisterWorkload(this);
+        this.nemesis = new Nemesis(this);
+        this.authWorkload = new AuthWorkload(this);
+        this.watches = new WatchWorkload(this);
+        this.leases = new LeaseWorkload(this);
+        this.v2Workload = new V2Workload(this);
+        for (Map.Entry<String, List<String>> initialMember : settings.initialCluster().entrySet()) {
+            long id = MemberIds.member(initialMember.getValue(), "simulation");
+            machines.add(new Machine(this, initialMember.getKey(), id, Optional.empty()));
+        }
+    }
+
+    StableStorage.Factory storageFactory() {
+        return storageFactory;
+    }
+
+    RandomGenerator random() {
+        return random;
+    }
+
+    EventScheduler scheduler() {
+        return scheduler;
+    }
+
+    public EventTrace trace() {
+        return trace;
+    }
+
+    public SimulationSettings settings() {
+        return settings;
+    }
+
+    InvariantChecker checker() {
+        return checker;
+    }
+
+    SimulatedNetwork network() {
+        return network;
+    }
+
+    RegisterWorkload clients() {
+        return clients;
+    }
+
+    AuthWorkload authWorkload() {
+        return authWorkload;
+    }
+
+    Nemesis nemesis() {
+        return nemesis;
+    }
+
+    CrashInjector crashes() {
+        return crashes;
+    }
+
+    WatchWorkload watches() {
+        return watches;
+    }
+
+    LeaseWorkload leases() {
+        return leases;
+    }
+
+    /** Some member's clock jumped ahead by so much. */
+    void clockJumped(long nanos) {
+        totalClockJumps += nanos;
+    }
+
+    /** What all clocks have jumped, taken together. */
+    long totalClockJumps() {
+        return totalClockJumps;
+    }
+
+    /** The machines of members that are or will be, without those of removed ones. */
+    List<Machine> machines() {
+        return machines;
+    }
+
+    /** The one that leads the highest term among those that are up; null when none does. */
+    Machine leader() {
+        Machine newest = null;
+        for (Machine machine : machines) {
+            if (machine.isUp() && machine.incarnation().node().leader() == machine.id()) {
+                boolean newer =
+                        newest == null
+                                || machine.incarnation().node().term()
+                                        > newest.incarnation().node().term();
+                newest = newer ? machine : newest;
+            }
+        }
+        return newest;
+    }
+
+    /** Starts a machine for a member that was added, unless nobody knows of it. */
+    void join(String name, long id) {
+        if (machine(id) != null || retired.contains(id)) {
+            return;
+        }
+        for (Machine machine : machines) {
+            if (!machine.isUp()) {
+                continue;
+            }
+            Node node = machine.incarnation().node();
+            List<Member> members = node.state().members();
+            if (members.stream().anyMatch(member -> member.id() == id)) {
+                ExistingCluster running = new ExistingCluster(node.clusterId(), members);
+                Machine added = new Machine(this, name, id, Optional.of(running));
+                machines.add(added);
+                added.start();
+                return;
+            }
+        }
+    }
+
+    void retire(Machine machine) {
+        scheduler.schedule(0, new Retirement(this, machine));
+    }
+
+    private record Retirement(SimulatedCluster cluster, Machine machine)
+            implements EventScheduler.Action {
+        @Override
+        public void run() {
+            machine.retire();
+            cluster.machines.remove(machine);
+            cluster.retired.add(machine.id());
+        }
+
+        @Override
+        public String toString() {
+            return machine + ": was removed and ends";
+        }
+    }
+
+    /** Runs so many events of trouble, then demands that all gets well. */
+    public SimulationResult run(long events) {
+        try {
+            machines.forEach(Machine::start);
+            clients.start();
+            nemesis.start();
+            authWorkload.start();
+            leases.start();
+            v2Workload.start();
+            while (scheduler.eventCount() < events) {
+                step();
+            }
+            heal();
+            clients.check();
+            return new SimulationResult(
+                    seed,
+                    scheduler.eventCount(),
+                    scheduler.now(),
+                    checker.committed(),
+                    clients.completed(),
+                    clients.indeterminate(),
+                    clients.rejected(),
+                    authWorkload.changes(),
+                    crashes.counts(),
+                    trace.digest());
+        } catch (InvariantViolationError violation) {
+            throw violation;
+        } catch (RuntimeException | AssertionError e) {
+            throw new InvariantViolationError("the simulation or a member failed: " + e, e);
+        }
+    }
+
+    private void heal() {
+        nemesis.stop();
+        crashes.stop();
+        authWorkload.stop();
+        leases.stop();
+        v2Workload.stop();
+        network.stopFaults();
+        scheduler.schedule(0, new Recovery(this));
+        long deadline = scheduler.now() + RECOVERY_TIMEOUT;
+        long events = scheduler.eventCount() + MAX_RECOVERY_EVENTS;
+        while (!hasConverged()) {
+            boolean timedOut = scheduler.now() > deadline || scheduler.eventCount() > events;
+            if (timedOut && isStuckAfterSelfRemoval()) {
+                return;
+            }
+            if (timedOut) {
+                throw new InvariantViolationError("no progress in a healed world:\n" + states());
+            }
+            step();
+        }
+    }
+
+    /** Runs the next event. */
+    void step() {
+        scheduler.step();
+        if (firstViolation != null) {
+            throw firstViolation;
+        }
+        crashes.afterEvent();
+    }
+
+    /**
+     * Remembers what was found by somebody whose callers may catch everything: turns of loops are
+     * taken inside turns of other loops.
+     */
+    InvariantViolationError report(InvariantViolationError violation) {
+        firstViolation = firstViolation == null ? violation : firstViolation;
+        return firstViolation;
+    }
+
+    /** Starts what is down and tries to write, again and again, as people would. */
+    private record Recovery(SimulatedCluster cluster) implements EventScheduler.Action {
+        @Override
+        public void run() {
+            cluster.restartAll();
+            cluster.disarm();
+            cluster.attemptFinalWrite();
+            cluster.scheduler.schedule(SECOND, this);
+        }
+
+        @Override
+        public String toString() {
+            return "---- everything is started";
+        }
+    }
+
+    /** Clears the alarms that the leader knows of; whether there were none. */
+    boolean disarm() {
+        Machine leader = leader();
+        if (leader == null) {
+            return false;
+        }
+        NodeIncarnation incarnation = leader.incarnation();
+        List<Alarm> alarms = incarnation.node().alarms();
+        for (Alarm alarm : alarms) {
+            incarnation.node().propose(new Command.ClearAlarm(alarm));
+            incarnation.wake();
+        }
+        return alarms.isEmpty();
+    }
+
+    private void attemptFinalWrite() {
+        Machine leader = leader();
+        if (leader == null || finalWriteDone) {
+            return;
+        }
+        clients.stop();
+        NodeIncarnation incarnation = leader.incarnation();
+        Node node = incarnation.node();
+        node.propose(
+                        RegisterWorkload.put(RegisterWorkload.bytes("the-end"), "reached"),
+                        node.state().auth().root())
+                .whenComplete((done, thrown) -> finalWriteDone |= thrown == null);
+        incarnation.wake();
+    }
+
+    private void restartAll() {
+        for (Machine machine : List.copyOf(machines)) {
+            if (!machine.isUp()) {
+                machine.start();
+            }
+        }
+        for (Machine machine : List.copyOf(machines)) {
+            for (Member member : machine.incarnation().node().state().members()) {
+                String url = member.peerUrls().getFirst();
+                join(url.substring("http://".length(), url.lastIndexOf(':')), member.id());
+            }
+        }
+    }
+
+    /**
+     * Raft's membership change has this hole by design: of two members the leader removes itself,
+     * learns first that the change is committed, and is gone before the other one hears of it.
+     */
+    private boolean isStuckAfterSelfRemoval() {
+        for (Machine machine : machines) {
+            List<Member> voters =
+                    machine.incarnation().node().state().members().stream()
+                            .filter(member -> !member.learner())
+                            .toList();
+            if (voters.size() == 2
+                    && voters.stream().anyMatch(voter -> retired.contains(voter.id()))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether a last write was made, and all members have applied it and are equal. */
+    private boolean hasConverged() {
+        Machine leader = leader();
+        if (leader == null || !finalWriteDone || !clients.isIdle()) {
+            return false;
+        }
+        Node node = leader.incarnation().node();
+        KvHash hash = null;
+        for (Member member : node.state().members()) {
+            Machine machine = machine(member.id());
+            if (machine == null || !machine.isUp()) {
+                return false;
+            }
+            Node other = machine.incarnation().node();
+            if (other.appliedIndex() < node.committedIndex()
+                    || other.state().isCompactionPending()
+                    || !other.state().leases().isEmpty()
+                    || other.state().revision() != node.state().revision()
+                    || machine.watchedRevision != node.state().revision()) {
+                return false;
+            }
+        }
+        for (Member member : node.state().members()) {
+            KvHash other = machine(member.id()).incarnation().node().hashKv(0);
+            if (hash != null && !hash.equals(other)) {
+                throw new InvariantViolationError(
+                        "members differ at the end: " + hash + ", " + other);
+            }
+            hash = other;
+            machine(member.id()).incarnation().checkStateGauges();
+        }
+        v2Workload.check(node);
+        return true;
+    }
+
+    Machine machine(long id) {
+        for (Machine machine : machines) {
+            if (machine.id() == id) {
+                return machine;
+            }
+        }
+        return null;
+    }
+
+    private String states() {
+        StringBuilder text = new StringBuilder();
+        for (Machine machine : machines) {
+            text.append(machine.name());
+            if (machine.isUp()) {
+                Node node = machine.incarnation().node();
+                text.append(
+                        " %x: term %d, leader %x, commit %d, applied %d, log to %d, members %s"
+                                .formatted(
+                                        machine.id(),
+                                        node.term(),
+                                        node.leader(),
+                                        node.committedIndex(),
+                                        node.appliedIndex(),
+                                        machine.incarnation().log().lastIndex(),
+                                        node.state().members().stream()
+                                                .map(m ->
+                                                        Long.toHexString(m.id())
+                                                                + (m.learner() ? " learner" : ""))
+                                                .toList()));
+            } else {
+                text.append(" is down");
+            }
+            text.append('\n');
+        }
+        return text.toString();
+    }
+}

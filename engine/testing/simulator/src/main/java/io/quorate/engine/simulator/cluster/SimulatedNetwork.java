@@ -1,0 +1,412 @@
+package io.quorate.engine.simulator.cluster;
+
+import io.quorate.engine.node.codec.RaftMessageCodec;
+import io.quorate.engine.node.peer.PeerHandler;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.simulator.trace.InvariantViolationError;
+import io.quorate.engine.simulator.trace.MessageFormatter;
+import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.SnapshotBody;
+import io.quorate.spi.transport.Transport;
+import io.quorate.spi.transport.TransportException;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/** Loses, delays, reorders and doubles what members send each other, and can be cut. */
+final class SimulatedNetwork {
+    private static final long MILLI = 1_000_000;
+
+    private final SimulatedCluster cluster;
+    private final Map<Long, Endpoint> endpoints = new HashMap<>();
+    private final Set<Link> cuts = new HashSet<>();
+    private long cutsChanged;
+    private boolean faultsStopped;
+    private Predicate<Message> dropped = message -> false;
+
+    SimulatedNetwork(SimulatedCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    /** The way from one member to another. */
+    private record Link(long from, long to) {}
+
+    Transport open(long clusterId, Peer self, PeerHandler handler) {
+        Endpoint endpoint = new Endpoint(self, handler);
+        endpoints.put(self.memberId(), endpoint);
+        return endpoint;
+    }
+
+    /** Cuts the way from one to the other, not back. */
+    void cut(long from, long to) {
+        cuts.add(new Link(from, to));
+        cutsChanged = cluster.scheduler().now();
+    }
+
+    /** Drops the matching messages from now on, while their links appear connected. */
+    void drop(Predicate<Message> messages) {
+        dropped = messages;
+    }
+
+    void heal() {
+        cuts.clear();
+        cutsChanged = cluster.scheduler().now();
+    }
+
+    /** From now on everything arrives, once and soon. */
+    void stopFaults() {
+        heal();
+        faultsStopped = true;
+    }
+
+    /** A replica opens its transport before its life is complete. */
+    void onStart(NodeIncarnation incarnation) {
+        endpoints.get(incarnation.machine().id()).incarnation = incarnation;
+    }
+
+    void onCrash(NodeIncarnation incarnation) {
+        Endpoint endpoint = endpoints.remove(incarnation.machine().id());
+        if (endpoint != null) {
+            for (Transfer transfer : List.copyOf(endpoint.incoming)) {
+                transfer.fail("the receiver died");
+            }
+        }
+    }
+
+    private boolean isReachable(long from, long to) {
+        return endpoints.containsKey(to) && !cuts.contains(new Link(from, to));
+    }
+
+    private boolean chance(int percent) {
+        return !faultsStopped && cluster.random().nextInt(100) < percent;
+    }
+
+    private long latency() {
+        SimulationSettings settings = cluster.settings();
+        boolean straggler = chance(settings.stragglerPercent());
+        long limit = straggler ? 2000 * MILLI : faultsStopped ? MILLI : settings.latencyNanos();
+        return limit / 8 + cluster.random().nextLong(limit);
+    }
+
+    private final class Endpoint implements Transport {
+        private final Peer self;
+        private final PeerHandler handler;
+        private final Map<Long, Long> peers = new HashMap<>();
+        private final Map<Long, Long> lastArrivals = new HashMap<>();
+        private final List<Transfer> incoming = new ArrayList<>();
+        private NodeIncarnation incarnation;
+
+        private Endpoint(Peer self, PeerHandler handler) {
+            this.self = self;
+            this.handler = handler;
+        }
+
+        private NodeIncarnation incarnation() {
+            return incarnation;
+        }
+
+        @Override
+        public void putPeer(Peer peer) {
+            if (peer.urls().equals(self.urls())) {
+                throw cluster.report(
+                        new InvariantViolationError(
+                                "phantom peer: " + this + " dials its own URL"));
+            }
+            peers.put(peer.memberId(), cluster.scheduler().now());
+        }
+
+        @Override
+        public void removePeer(long memberId) {
+            peers.remove(memberId);
+        }
+
+        @Override
+        public void send(long to, byte[] message) {
+            if (!peers.containsKey(to)) {
+                return;
+            }
+            Message sent = RaftMessageCodec.decode(message);
+            try {
+                cluster.checker().onSend(incarnation, sent);
+            } catch (InvariantViolationError violation) {
+                throw cluster.report(violation);
+            }
+            if (sent.type() == MessageType.HEARTBEAT && sent.context().length > 0) {
+                incarnation.onReadHeartbeat();
+            }
+            if (dropped.test(sent) || chance(cluster.settings().lossPercent())) {
+                return;
+            }
+            deliverLater(to, message);
+            // A transport delivers at most once. Raft copes with more, but for a proposal on its
+            // way to the leader, which would be made twice.
+            boolean proposal = sent.type() == MessageType.PROP;
+            if (!proposal && chance(cluster.settings().duplicatePercent())) {
+                deliverLater(to, message);
+            }
+        }
+
+        private void deliverLater(long to, byte[] message) {
+            long now = cluster.scheduler().now();
+            long arrival = now + latency();
+            // Small reads fill the window with hundreds of appends. Reordered, they are rejected
+            // and
+            // resent over and over, which no transport over TCP causes.
+            if (cluster.settings().maxReadEntries() > 0) {
+                arrival = lastArrivals.merge(to, arrival, Math::max);
+            }
+            cluster.scheduler().schedule(arrival - now, new Delivery(this, to, message));
+        }
+
+        private void deliver(long to, byte[] message) {
+            Endpoint target = endpoints.get(to);
+            if (isReachable(self.memberId(), to)) {
+                cluster.scheduler()
+                        .schedule(0, target.incarnation(), new Arrival(this, target, message));
+            } else if (cluster.random().nextBoolean()) {
+                cluster.scheduler().schedule(0, incarnation(), new Unreachable(this, to));
+            }
+        }
+
+        private void arrive(Endpoint target, byte[] message) {
+            var rejection = target.handler.admit(self);
+            if (rejection.isEmpty()) {
+                target.handler.onMessage(self.memberId(), message);
+            } else {
+                cluster.scheduler()
+                        .schedule(
+                                latency(),
+                                incarnation(),
+                                new Rejected(this, target.self.memberId(), rejection.get()));
+            }
+        }
+
+        @Override
+        public CompletableFuture<Void> sendSnapshot(long to, byte[] header, SnapshotBody body) {
+            Transfer transfer = new Transfer(this, to, header, body);
+            cluster.crashes().sendsSnapshot(incarnation);
+            cluster.scheduler().schedule(latency(), transfer);
+            return transfer.sent;
+        }
+
+        @Override
+        public OptionalLong connectedSince(long memberId) {
+            Long addedAt = peers.get(memberId);
+            boolean connected =
+                    addedAt != null
+                            && isReachable(self.memberId(), memberId)
+                            && isReachable(memberId, self.memberId());
+            if (!connected) {
+                return OptionalLong.empty();
+            }
+            long since = Math.max(addedAt, cutsChanged);
+            return OptionalLong.of(incarnation().nanoTime() - (cluster.scheduler().now() - since));
+        }
+
+        @Override
+        public List<InetSocketAddress> addresses() {
+            return List.of();
+        }
+
+        @Override
+        public void close() {
+            endpoints.remove(self.memberId(), this);
+        }
+
+        @Override
+        public String toString() {
+            // Its machine may have been removed since.
+            return self.urls().getFirst().replaceAll("^http://|:\\d+$", "");
+        }
+    }
+
+    private record Delivery(Endpoint from, long to, byte[] message)
+            implements EventScheduler.Action {
+        @Override
+        public void run() {
+            from.deliver(to, message);
+        }
+
+        @Override
+        public String toString() {
+            return "%s: sent to %x".formatted(from, to);
+        }
+    }
+
+    private record Arrival(Endpoint from, Endpoint to, byte[] message)
+            implements EventScheduler.Action {
+        @Override
+        public void run() {
+            from.arrive(to, message);
+        }
+
+        @Override
+        public long source() {
+            return from.self.memberId();
+        }
+
+        @Override
+        public String toString() {
+            return "%s -> %s: %s".formatted(from, to, MessageFormatter.format(message));
+        }
+    }
+
+    private record Unreachable(Endpoint from, long to) implements EventScheduler.Action {
+        @Override
+        public void run() {
+            from.handler.onUnreachable(to);
+        }
+
+        @Override
+        public String toString() {
+            return "%s: %x is unreachable".formatted(from, to);
+        }
+    }
+
+    private record Rejected(
+            Endpoint endpoint, long by, io.quorate.spi.transport.RejectionReason rejection)
+            implements EventScheduler.Action {
+        @Override
+        public void run() {
+            endpoint.handler.onRejected(by, rejection, "refused by " + by);
+        }
+
+        @Override
+        public String toString() {
+            return "%s: refused by %x: %s".formatted(endpoint, by, rejection);
+        }
+    }
+
+    /** A snapshot on its way: first it is written, then it arrives, then the sender hears of it. */
+    private final class Transfer implements EventScheduler.Action {
+        private final Endpoint from;
+        private final long to;
+        private final byte[] header;
+        private final SnapshotBody body;
+        private final CompletableFuture<Void> sent = new CompletableFuture<>();
+        private byte[] bytes;
+        private boolean finished;
+
+        private Transfer(Endpoint from, long to, byte[] header, SnapshotBody body) {
+            this.from = from;
+            this.to = to;
+            this.header = header;
+            this.body = body;
+        }
+
+        @Override
+        public void run() {
+            if (finished) {
+                return;
+            }
+            if (!isReachable(from.self.memberId(), to)
+                    || endpoints.get(from.self.memberId()) != from) {
+                fail("cut off");
+            } else if (bytes == null) {
+                bytes = serializeBody();
+                cluster.scheduler().schedule(4 * latency(), this);
+            } else {
+                Endpoint target = endpoints.get(to);
+                target.incoming.add(this);
+                cluster.scheduler()
+                        .schedule(0, target.incarnation(), new SnapshotArrival(this, target));
+            }
+        }
+
+        private byte[] serializeBody() {
+            try (body) {
+                ByteArrayOutputStream out = new ByteArrayOutputStream();
+                body.writeTo(out);
+                return out.toByteArray();
+            } catch (IOException e) {
+                throw new InvariantViolationError("a snapshot could not be written", e);
+            }
+        }
+
+        private void arrive(Endpoint target) {
+            long index = RaftMessageCodec.decode(header).snapshot().index();
+            cluster.crashes().receivesSnapshot(from.incarnation(), target.incarnation(), index);
+            target.incarnation().snapshotInstalls++;
+            try {
+                target.handler
+                        .receiveSnapshot(
+                                from.self.memberId(), header, new ByteArrayInputStream(bytes))
+                        .whenComplete((done, thrown) -> {
+                            target.incarnation().snapshotInstalls--;
+                            target.incoming.remove(this);
+                            if (thrown == null) {
+                                end(null);
+                            } else {
+                                fail(thrown.getMessage());
+                            }
+                        });
+            } catch (IOException e) {
+                target.incarnation().snapshotInstalls--;
+                target.incoming.remove(this);
+                fail(e.getMessage());
+            }
+        }
+
+        private void fail(String reason) {
+            end(new TransportException(reason, null));
+        }
+
+        private void end(TransportException thrown) {
+            if (!finished) {
+                finished = true;
+                body.close();
+                cluster.scheduler()
+                        .schedule(latency(), from.incarnation(), new SnapshotSent(this, thrown));
+            }
+        }
+
+        @Override
+        public String toString() {
+            return "%s: snapshot on its way to %x".formatted(from, to);
+        }
+    }
+
+    private record SnapshotArrival(Transfer transfer, Endpoint target)
+            implements EventScheduler.Action {
+        @Override
+        public void run() {
+            transfer.arrive(target);
+        }
+
+        @Override
+        public String toString() {
+            return transfer.from + " -> " + target + ": snapshot of " + transfer.bytes.length;
+        }
+    }
+
+    private record SnapshotSent(Transfer transfer, TransportException thrown)
+            implements EventScheduler.Action {
+        @Override
+        public void run() {
+            if (thrown == null) {
+                transfer.sent.complete(null);
+            } else {
+                transfer.sent.completeExceptionally(thrown);
+            }
+        }
+
+        @Override
+        public String toString() {
+            return transfer.from
+                    + ": snapshot "
+                    + (thrown == null ? "taken" : "failed, " + thrown.getMessage());
+        }
+    }
+}

@@ -1,0 +1,174 @@
+package io.quorate.engine.simulator.cluster;
+
+import io.quorate.engine.simulator.scenario.CrashPoint;
+import io.quorate.engine.simulator.scenario.Scenario;
+
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.random.RandomGenerator;
+
+/**
+ * What a world is like: drawn once from its seed, so that what is rare in one world is common in
+ * another and never happens in a third.
+ *
+ * @param initialCluster peer URLs of the first members by name
+ * @param snapshotCount entries between two checkpoints
+ * @param catchUpEntries entries kept behind one
+ * @param preVote whether elections ask first
+ * @param strictReconfigCheck whether membership changes are checked against the quorum
+ * @param clients that act at a time
+ * @param keys that they use
+ * @param thinkNanos what a client waits between two operations, about
+ * @param lossPercent messages lost
+ * @param duplicatePercent messages that come twice
+ * @param latencyNanos what a message takes, at most, but for stragglers
+ * @param stragglerPercent messages that take much longer
+ * @param faultNanos between two faults, about
+ * @param backlogNanos in which a member that was paused reads what came meanwhile, at most
+ * @param inlineRunPercent how often a thread that brings a loop work takes its turn, where it may
+ * @param busyElectionPercent how often the disks are busy when a leader is elected
+ * @param faults how often each comes, against the others
+ * @param authNanos between two changes of users and roles, about; 0 for a world that has none
+ * @param crashPointPercent how often a member that reaches a {@link CrashPoint} crashes there
+ * @param maxReadEntries the most entries that one read of a log returns; 0 for no limit. With a
+ *     limit, each link delivers in order
+ * @param commitsPerFlush how many lazy commits a state store takes per flush of its own, on average
+ */
+public record SimulationSettings(
+        Map<String, List<String>> initialCluster,
+        long snapshotCount,
+        long catchUpEntries,
+        boolean preVote,
+        boolean strictReconfigCheck,
+        int clients,
+        int keys,
+        long thinkNanos,
+        int lossPercent,
+        int duplicatePercent,
+        long latencyNanos,
+        int stragglerPercent,
+        long faultNanos,
+        long backlogNanos,
+        int inlineRunPercent,
+        int busyElectionPercent,
+        Map<Nemesis.Fault, Integer> faults,
+        long authNanos,
+        int crashPointPercent,
+        int maxReadEntries,
+        int commitsPerFlush) {
+    private static final long MILLI = 1_000_000;
+    private static final int[] INLINE_RUN_PERCENT = {0, 20, 80, 100, 100};
+
+    static SimulationSettings draw(Scenario scenario, RandomGenerator random) {
+        SimulationSettings general = draw(random);
+        return switch (scenario) {
+            case GENERAL -> general;
+            case MEMBERSHIP -> general.withMembershipCrashes(random);
+            case RELIABLE -> general.withReliableNetwork();
+        };
+    }
+
+    private SimulationSettings withMembershipCrashes(RandomGenerator random) {
+        Map<Nemesis.Fault, Integer> weights = new TreeMap<>();
+        for (Nemesis.Fault fault : Nemesis.Fault.values()) {
+            weights.put(
+                    fault,
+                    switch (fault) {
+                        case ADD_MEMBER, ADD_LEARNER, REMOVE_MEMBER -> 50;
+                        case PROMOTE -> 150;
+                        default -> fault.weight();
+                    });
+        }
+        // New members catch up either from snapshots or from the whole log.
+        long retained = random.nextBoolean() ? catchUpEntries : Integer.MAX_VALUE;
+        return new SimulationSettings(
+                initialCluster,
+                snapshotCount,
+                retained,
+                preVote,
+                strictReconfigCheck,
+                clients,
+                keys,
+                (50 + random.nextInt(300)) * MILLI,
+                lossPercent,
+                duplicatePercent,
+                latencyNanos,
+                0,
+                (100 + random.nextInt(700)) * MILLI,
+                backlogNanos,
+                inlineRunPercent,
+                busyElectionPercent,
+                weights,
+                0,
+                2 + random.nextInt(10),
+                1 + random.nextInt(40),
+                1 << random.nextInt(7));
+    }
+
+    private SimulationSettings withReliableNetwork() {
+        return new SimulationSettings(
+                initialCluster(3),
+                snapshotCount,
+                catchUpEntries,
+                true,
+                strictReconfigCheck,
+                clients,
+                keys,
+                thinkNanos,
+                0,
+                0,
+                latencyNanos,
+                0,
+                faultNanos,
+                backlogNanos,
+                inlineRunPercent,
+                0,
+                faults,
+                0,
+                0,
+                0,
+                commitsPerFlush);
+    }
+
+    private static Map<String, List<String>> initialCluster(int count) {
+        Map<String, List<String>> initialCluster = new TreeMap<>();
+        while (initialCluster.size() < count) {
+            String name = Character.toString('a' + initialCluster.size());
+            initialCluster.put(name, List.of(Machine.url(name)));
+        }
+        return initialCluster;
+    }
+
+    private static SimulationSettings draw(RandomGenerator random) {
+        int[] sizes = {1, 2, 3, 3, 3, 3, 5};
+        Map<String, List<String>> initialCluster =
+                initialCluster(sizes[random.nextInt(sizes.length)]);
+        Map<Nemesis.Fault, Integer> faults = new TreeMap<>();
+        for (Nemesis.Fault fault : Nemesis.Fault.values()) {
+            faults.put(fault, fault.weight() * (1 << 2 * random.nextInt(5)) / 4);
+        }
+        return new SimulationSettings(
+                initialCluster,
+                10 + random.nextInt(200),
+                random.nextInt(30),
+                random.nextInt(4) != 0,
+                random.nextBoolean(),
+                3 + random.nextInt(6),
+                1 + random.nextInt(5),
+                (1 + random.nextInt(60)) * MILLI,
+                random.nextInt(3) * random.nextInt(10),
+                random.nextInt(10),
+                (1 + random.nextInt(20)) * MILLI / 4,
+                random.nextInt(4),
+                (100 + random.nextInt(3000)) * MILLI,
+                random.nextBoolean() ? MILLI : 10 * MILLI,
+                INLINE_RUN_PERCENT[random.nextInt(INLINE_RUN_PERCENT.length)],
+                random.nextInt(3) * 40,
+                faults,
+                random.nextBoolean() ? 0 : (2 + random.nextInt(200)) * MILLI,
+                0,
+                0,
+                64);
+    }
+}

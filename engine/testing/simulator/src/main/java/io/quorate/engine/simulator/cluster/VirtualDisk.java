@@ -1,0 +1,254 @@
+package io.quorate.engine.simulator.cluster;
+
+import io.quorate.engine.simulator.storage.LogImage;
+import io.quorate.engine.simulator.storage.StableStorage;
+import io.quorate.spi.storage.StorageException;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
+
+/**
+ * What a machine keeps over a crash: its log and its state. One fsync of the log runs at a time and
+ * covers what was written before it began. A crash keeps a prefix of what no fsync covers, of the
+ * log and of the commits of the state, each chosen by itself.
+ */
+final class VirtualDisk {
+    private static final long MICRO = 1_000;
+    private static final long MILLI = 1_000 * MICRO;
+    private static final int MAX_LAZY_COMMITS = 512;
+
+    private final EventScheduler scheduler;
+    private final RandomGenerator random;
+    private final String name;
+    private final StableStorage storage;
+    private final int commitsPerFlush;
+    private LogImage log = new LogImage();
+    private final SimulatedLog.Pending pending = new SimulatedLog.Pending();
+    // Oldest first: the durable state, those that are not, the last of them the present one.
+    private final Deque<SimulatedStore.Root> states = new ArrayDeque<>();
+    private NodeIncarnation incarnation;
+    private int writesInSync;
+    private long syncGeneration;
+    private long stalledUntil;
+    private long fullUntil;
+    // Null for nothing.
+    private EventScheduler.Action afterNextWrite;
+
+    VirtualDisk(
+            EventScheduler scheduler,
+            RandomGenerator random,
+            String name,
+            StableStorage storage,
+            int commitsPerFlush) {
+        this.commitsPerFlush = commitsPerFlush;
+        this.storage = storage;
+        this.scheduler = scheduler;
+        this.random = random;
+        this.name = name;
+        states.add(SimulatedStore.Root.EMPTY);
+    }
+
+    /** From now on this life uses the disk. */
+    void mount(NodeIncarnation owner) {
+        incarnation = owner;
+    }
+
+    /** The durable log. */
+    LogImage log() {
+        return log;
+    }
+
+    SimulatedStore.Root state() {
+        return states.getLast();
+    }
+
+    SimulatedStore.Root durableState() {
+        return states.getFirst();
+    }
+
+    /** Tests whether every write to the log is durable. */
+    boolean isSynced() {
+        return pending.size() == 0;
+    }
+
+    /** Nothing gets durable before then. */
+    void stall(long nanos) {
+        stalledUntil = scheduler.now() + nanos;
+    }
+
+    /** There is no space before then; what is written meanwhile is taken back. */
+    void fill(long nanos) {
+        fullUntil = scheduler.now() + nanos;
+    }
+
+    /**
+     * @throws StorageException.NoSpaceException on a full disk
+     */
+    void requireSpace() {
+        if (isFull()) {
+            throw noSpace();
+        }
+    }
+
+    private boolean isFull() {
+        return scheduler.now() < fullUntil;
+    }
+
+    private static StorageException.NoSpaceException noSpace() {
+        return new StorageException.NoSpaceException("the simulated disk is full", null);
+    }
+
+    /** The power fails. */
+    void crash() {
+        log = pending.crash(log, storage);
+        writesInSync = 0;
+        syncGeneration++;
+        for (int lost = random.nextInt(states.size()); lost > 0; lost--) {
+            states.removeLast();
+        }
+        while (states.size() > 1) {
+            states.removeFirst();
+        }
+        incarnation = null;
+    }
+
+    // ---- the log
+
+    /** Does this soon after the next write to the log, most likely before it is durable. */
+    void onNextWrite(EventScheduler.Action action) {
+        afterNextWrite = action;
+    }
+
+    CompletableFuture<Void> write(LogImage.Op op) {
+        CompletableFuture<Void> durable = pending.add(op);
+        if (afterNextWrite != null) {
+            scheduler.schedule(random.nextLong(MILLI), afterNextWrite);
+            afterNextWrite = null;
+        }
+        sync();
+        return durable;
+    }
+
+    private void sync() {
+        if (writesInSync == 0 && pending.size() > 0) {
+            writesInSync = pending.size();
+            scheduler.schedule(latency(), new Synced(this, syncGeneration));
+        }
+    }
+
+    private void synced() {
+        if (isFull()) {
+            writesInSync = 0;
+            syncGeneration++;
+            // A thread that appends before it hears of this appends to what is left.
+            List<CompletableFuture<Void>> failed = pending.discardAll();
+            incarnation.log().rollBack();
+            scheduler.schedule(latency(), incarnation, new WritesFailed(name, failed));
+        } else {
+            completeSync();
+        }
+    }
+
+    private void completeSync() {
+        List<CompletableFuture<Void>> done = pending.persist(writesInSync, log, storage);
+        writesInSync = 0;
+        syncGeneration++;
+        scheduler.schedule(0, incarnation, new Completed(name, done));
+        sync();
+    }
+
+    /** All that was written is durable on return: there is always space for that little. */
+    void flush() {
+        writesInSync = pending.size();
+        completeSync();
+    }
+
+    private long latency() {
+        long stalled = Math.max(0, stalledUntil - scheduler.now());
+        return stalled + 50 * MICRO + random.nextLong(2 * MILLI);
+    }
+
+    private record Synced(VirtualDisk disk, long syncGeneration) implements EventScheduler.Action {
+        @Override
+        public void run() {
+            if (syncGeneration == disk.syncGeneration) {
+                disk.synced();
+            }
+        }
+
+        @Override
+        public String toString() {
+            return disk.name + ": log synced";
+        }
+    }
+
+    private record Completed(String name, List<CompletableFuture<Void>> durable)
+            implements EventScheduler.Action {
+        @Override
+        public void run() {
+            durable.forEach(future -> future.complete(null));
+        }
+
+        @Override
+        public String toString() {
+            return name + ": " + durable.size() + " writes durable";
+        }
+    }
+
+    private record WritesFailed(String name, List<CompletableFuture<Void>> writes)
+            implements EventScheduler.Action {
+        @Override
+        public void run() {
+            writes.forEach(future -> future.completeExceptionally(noSpace()));
+        }
+
+        @Override
+        public String toString() {
+            return name + ": no space for " + writes.size() + " writes";
+        }
+    }
+
+    // ---- the state
+
+    void commit(SimulatedStore.Root next) {
+        states.add(next);
+        // Backends force by themselves at times.
+        if (states.size() > MAX_LAZY_COMMITS || random.nextInt(commitsPerFlush) == 0) {
+            for (int flushed = 1 + random.nextInt(states.size() - 1); flushed > 0; flushed--) {
+                states.removeFirst();
+            }
+        }
+    }
+
+    CompletableFuture<Void> flushState() {
+        CompletableFuture<Void> durable = new CompletableFuture<>();
+        scheduler.schedule(5 * latency(), incarnation, new StateFlushed(this, state(), durable));
+        return durable;
+    }
+
+    private record StateFlushed(
+            VirtualDisk disk, SimulatedStore.Root state, CompletableFuture<Void> durable)
+            implements EventScheduler.Action {
+        @Override
+        public void run() {
+            // Other forces, or an install, may have got further meanwhile.
+            while (disk.states.contains(state) && disk.durableState() != state) {
+                disk.states.removeFirst();
+            }
+            durable.complete(null);
+        }
+
+        @Override
+        public String toString() {
+            return disk.name + ": state durable at " + state.applied().index();
+        }
+    }
+
+    void install(SimulatedStore.Root installed) {
+        states.clear();
+        states.add(installed);
+    }
+}

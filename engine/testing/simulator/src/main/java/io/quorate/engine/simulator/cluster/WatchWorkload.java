@@ -1,0 +1,144 @@
+package io.quorate.engine.simulator.cluster;
+
+import io.quorate.engine.simulator.trace.InvariantViolationError;
+import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.watch.WatchEvent;
+import io.quorate.engine.state.watch.WatchMessage;
+import io.quorate.engine.state.watch.WatchQuery;
+import io.quorate.engine.state.watch.WatchStream;
+
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * A watch of everything at each member, resumed in its next life, and what all of them must have in
+ * common: each tells every revision once, in order, and the same of each as all others (T23, T25).
+ */
+final class WatchWorkload {
+    private static final byte[] ALL = {0};
+
+    private final SimulatedCluster cluster;
+    private final Map<Long, String> eventsByRevision = new HashMap<>();
+
+    WatchWorkload(SimulatedCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    /** Goes on where the last life of this machine's watch ended. */
+    void open(NodeIncarnation incarnation) {
+        Watcher watcher = new Watcher(this, incarnation);
+        watcher.stream = incarnation.node().state().watches().streamCount(watcher::wake);
+        watcher.create(incarnation.machine().watchedRevision + 1);
+        watcher.wake();
+    }
+
+    /** What one member tells. */
+    private static final class Watcher implements EventScheduler.Action {
+        private final WatchWorkload workload;
+        private final NodeIncarnation incarnation;
+        private WatchStream stream;
+        private boolean scheduled;
+
+        private Watcher(WatchWorkload workload, NodeIncarnation incarnation) {
+            this.workload = workload;
+            this.incarnation = incarnation;
+        }
+
+        private void create(long from) {
+            stream.create(0, WatchQuery.range(ALL, ALL, from));
+        }
+
+        private void wake() {
+            if (!scheduled) {
+                scheduled = true;
+                workload.cluster.scheduler().schedule(1 + incarnation.delay(), incarnation, this);
+            }
+        }
+
+        @Override
+        public void run() {
+            scheduled = false;
+            WatchMessage message = stream.next();
+            while (message != null) {
+                handle(message);
+                message = stream.next();
+            }
+        }
+
+        private void handle(WatchMessage message) {
+            Machine machine = incarnation.machine();
+            switch (message) {
+                case WatchMessage.Events events -> {
+                    StringBuilder text = new StringBuilder();
+                    long revision = 0;
+                    for (WatchEvent event : events.events()) {
+                        if (event.revision() != revision && revision != 0) {
+                            workload.checkRevision(machine, revision, text.toString());
+                            text.setLength(0);
+                        }
+                        revision = event.revision();
+                        text.append(text(event));
+                        workload.reportIfDelete(event);
+                    }
+                    workload.checkRevision(machine, revision, text.toString());
+                }
+                case WatchMessage.Compacted(long id, long first) -> {
+                    if (first <= machine.watchedRevision + 1) {
+                        throw new InvariantViolationError(
+                                "a watch at %s at %d was ended by a compaction at %d"
+                                        .formatted(incarnation, machine.watchedRevision, first));
+                    }
+                    machine.watchedRevision = first - 1;
+                    create(first);
+                }
+                case WatchMessage.Created created -> {}
+                case WatchMessage.Closed closed -> {}
+                case WatchMessage.Progress progress ->
+                        throw new InvariantViolationError("nobody asked for " + progress);
+                case WatchMessage.Canceled canceled ->
+                        throw new InvariantViolationError("nobody asked for " + canceled);
+                case WatchMessage.Rejected rejected ->
+                        throw new InvariantViolationError("refused: " + rejected);
+            }
+        }
+
+        @Override
+        public String toString() {
+            return incarnation + ": its watch is read";
+        }
+    }
+
+    private void checkRevision(Machine machine, long revision, String text) {
+        if (revision != machine.watchedRevision + 1) {
+            throw new InvariantViolationError(
+                    "watch at %s: revision %d came after %d"
+                            .formatted(machine, revision, machine.watchedRevision));
+        }
+        machine.watchedRevision = revision;
+        String first = eventsByRevision.putIfAbsent(revision, text);
+        if (first != null && !first.equals(text)) {
+            throw new InvariantViolationError(
+                    "watches differ at revision %d: %s at %s, before %s"
+                            .formatted(revision, text, machine, first));
+        }
+    }
+
+    private void reportIfDelete(WatchEvent event) {
+        if (event.isDelete()) {
+            cluster.leases().keyDeleted(new String(event.key(), StandardCharsets.UTF_8));
+        }
+    }
+
+    private static String text(WatchEvent event) {
+        KeyValue kv = event.decoded();
+        return "%s %s=%s created %d version %d lease %d; "
+                .formatted(
+                        event.isDelete() ? "DELETE" : "PUT",
+                        new String(kv.key(), StandardCharsets.UTF_8),
+                        new String(kv.value(), StandardCharsets.UTF_8),
+                        kv.createRevision(),
+                        kv.version(),
+                        kv.lease());
+    }
+}

@@ -1,0 +1,11 @@
+package io.quorate.engine.simulator.scenario;
+
+/** The kind of cluster and faults that a seed is expanded into. */
+public enum Scenario {
+    /** All faults, with weights drawn from the seed. */
+    GENERAL,
+    /** Frequent membership changes, small log reads, and crashes at each {@link CrashPoint}. */
+    MEMBERSHIP,
+    /** Three members on a network that loses nothing, for tests that inject their own faults. */
+    RELIABLE
+}

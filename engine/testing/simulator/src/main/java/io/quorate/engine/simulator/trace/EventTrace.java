@@ -1,0 +1,33 @@
+package io.quorate.engine.simulator.trace;
+
+/** The last things that happened, for the report of a failure, and a digest of all. */
+public final class EventTrace {
+    private static final int CAPACITY = 4000;
+
+    private final long[] times = new long[CAPACITY];
+    private final Object[] events = new Object[CAPACITY];
+    private long count;
+    private long digest;
+
+    public void add(long now, Object event) {
+        int slot = (int) (count++ % CAPACITY);
+        times[slot] = now;
+        events[slot] = event;
+        digest = digest * 31 + now;
+    }
+
+    /** Two runs that differ in the time of any event differ in this, nearly for sure. */
+    public long digest() {
+        return digest;
+    }
+
+    /** One line for each of the last events, oldest first. */
+    public String text(int lines) {
+        StringBuilder text = new StringBuilder();
+        for (long i = Math.max(0, count - Math.min(lines, CAPACITY)); i < count; i++) {
+            int slot = (int) (i % CAPACITY);
+            text.append("%12.6f  %s%n".formatted(times[slot] / 1e9, events[slot]));
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,14 @@
+package io.quorate.engine.simulator.trace;
+
+/** The cluster broke a promise. */
+public final class InvariantViolationError extends AssertionError {
+    private static final long serialVersionUID = 1;
+
+    public InvariantViolationError(String message) {
+        super(message);
+    }
+
+    public InvariantViolationError(String message, Throwable cause) {
+        super(message, cause);
+    }
+}

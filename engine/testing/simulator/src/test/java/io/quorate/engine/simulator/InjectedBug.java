@@ -1,0 +1,175 @@
+package io.quorate.engine.simulator;
+
+import io.quorate.engine.simulator.scenario.Scenario;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Bugs of the kind that such systems have had, to see that the simulation finds them. */
+enum InjectedBug {
+    ACK_BEFORE_FSYNC(
+            "node/src/main/java/io/quorate/engine/node/storage/LogWriteQueue.java",
+            "write.durable = storage.append(write.entries, first ? write.commit : 0);",
+            "write.durable = storage.append(write.entries, first ? write.commit : 0);\n"
+                    + "            if (!write.entries.isEmpty())"
+                    + " write.durable = CompletableFuture.completedFuture(null);"),
+    VOTE_REQUEST_BEFORE_FSYNC(
+            "node/src/main/java/io/quorate/engine/node/raft/RaftLoop.java",
+            "} else if (message.type() == MessageType.VOTE) {",
+            "} else if (message.type() == MessageType.VOTE) {\n"
+                    + "                peers.send(message);"),
+    VOTE_NOT_PERSISTED(
+            "node/src/main/java/io/quorate/engine/node/storage/RaftLogStorage.java",
+            "latest.term(), latest.vote(), commit)",
+            "latest.term(), 0, commit)"),
+    TERM_NOT_REWRITTEN_AFTER_ROLLBACK(
+            "node/src/main/java/io/quorate/engine/node/storage/RaftLogStorage.java",
+            "        written = null;\n",
+            ""),
+    READ_WITHOUT_QUORUM(
+            "raft/src/main/java/io/quorate/engine/raft/Leader.java",
+            "raft.tracker.isSingleton()\n",
+            "true || raft.tracker.isSingleton()\n"),
+    READ_CONFIRMED_BY_AN_OLD_ROUND(
+            "raft/src/main/java/io/quorate/engine/raft/ReadOnly.java",
+            """
+                    if (round.length != Long.BYTES) return;
+                    // No more can be confirmed than was asked.
+                    long number = Math.min((long) LONG.get(round, 0), confirmed + waiting.size());
+            """,
+            """
+                    long number = confirmed + waiting.size();
+            """),
+    READ_BEFORE_OWN_TERM_COMMITTED(
+            "raft/src/main/java/io/quorate/engine/raft/Leader.java",
+            "return log.committed() >= firstIndexOfTerm;",
+            "return true;"),
+    READ_BEFORE_APPLY(
+            "node/src/main/java/io/quorate/engine/node/raft/ReadIndexQueue.java",
+            "if (round.index <= applied) {",
+            "if (true) {"),
+    /** Shows with messages of one entry only; larger ones bring an entry of the new term along. */
+    OLD_TERM_COMMITTED_BY_COUNTING(
+            new Mutant.Edit(
+                    "raft/src/main/java/io/quorate/engine/raft/RaftLogView.java",
+                    "if (id.index() <= committed || id.term() == 0 || !matches(id)) return false;",
+                    "if (id.index() <= committed || id.term() == 0) return false;"),
+            new Mutant.Edit(
+                    "node/src/main/java/io/quorate/engine/node/NodeComponents.java",
+                    "MESSAGE_BYTES_MAX = 1 << 20;",
+                    "MESSAGE_BYTES_MAX = 0;")),
+    VOTE_FOR_AN_OLDER_LOG(
+            "raft/src/main/java/io/quorate/engine/raft/Raft.java",
+            "if (free && log.isUpToDate(new EntryId(m.logTerm(), m.index()))) {",
+            "if (free) {"),
+    APPLY_BEFORE_DURABLE(
+            "raft/src/main/java/io/quorate/engine/raft/RaftLogView.java",
+            "return applyUnstable ? committed : Math.min(committed, unstable.offset() - 1);",
+            "return committed;"),
+    TWO_MEMBERSHIP_CHANGES_AT_ONCE(
+            "raft/src/main/java/io/quorate/engine/raft/Leader.java",
+            "if (pendingConfIndex > log.applied()) {",
+            "if (false) {"),
+    STALE_APPEND_TRUNCATES_LOG(
+            "raft/src/main/java/io/quorate/engine/raft/RaftLogView.java",
+            "int from = firstNotHeld(entries);",
+            "int from = 0;"),
+    SNAPSHOT_WITHOUT_MEMBERSHIP(
+            "node/src/main/java/io/quorate/engine/node/snapshot/OutgoingSnapshots.java",
+            "RaftMembership.of(view)",
+            "io.quorate.engine.raft.protocol.ConfState.EMPTY"),
+    LOG_COMPACTED_BEFORE_STATE_IS_DURABLE(
+            "node/src/main/java/io/quorate/engine/node/apply/Checkpointer.java",
+            "state.commit(Durability.FORCE);\n",
+            "state.commit(Durability.LAZY);\n"),
+    LOG_NOT_RESET_AFTER_SNAPSHOT(
+            "node/src/main/java/io/quorate/engine/node/raft/SnapshotApplier.java",
+            "        storage.reset(at.index(), at.term());\n",
+            ""),
+    ENTRY_APPLIED_AGAIN(
+            new Mutant.Edit(
+                    "node/src/main/java/io/quorate/engine/node/NodeComponents.java",
+                    "                                state.applied().index(),\n",
+                    "                                Math.max(log.baseIndex(),"
+                            + " state.applied().index() - 1),\n"),
+            new Mutant.Edit(
+                    "node/src/main/java/io/quorate/engine/node/apply/ApplyLoop.java",
+                    "if (entry.index() <= state.applied().index()) {",
+                    "if (entry.index() < state.applied().index()) {")),
+    PROPOSAL_DUPLICATED(
+            "node/src/main/java/io/quorate/engine/node/raft/RaftLoop.java",
+            "            raft.propose(entries);\n",
+            "            raft.propose(entries);\n            raft.propose(entries);\n"),
+    APPLY_DEPENDS_ON_THE_MEMBER(
+            "node/src/main/java/io/quorate/engine/node/apply/ApplyLoop.java",
+            "        boolean fits = quota.admits(command, state.uncommittedBytes());\n",
+            "        boolean fits = quota.admits(command, state.uncommittedBytes());\n"
+                    + "        if (proposal != null && command instanceof Command.DeleteRange) {\n"
+                    + "            command = new Command.Compact(1, false);\n"
+                    + "        }\n"),
+    USERS_NOT_RELOADED_WITH_A_SNAPSHOT(
+            "state/src/main/java/io/quorate/engine/state/StateMachine.java",
+            "            content = Content.of(view, store, options, history);\n",
+            "            AuthStore old = content.auth();\n"
+                    + "            Content read = Content.of(view, store, options, history);\n"
+                    + "            content = new Content(read.writer(), read.leases(),"
+                    + " read.compaction(), read.membership(), read.alarms(), read.downgrade(),"
+                    + " old, read.meta());\n"),
+    ROLE_REVOCATION_NOT_PERSISTED(
+            "state/src/main/java/io/quorate/engine/state/auth/AuthStore.java",
+            "            batch.put(Keyspaces.AUTH_USERS, AuthRows.utf8(user.name()),"
+                    + " AuthRows.encode(changed));\n",
+            ""),
+    PERMISSION_CHECKED_BY_PROPOSER_ONLY(
+            "node/src/main/java/io/quorate/engine/node/apply/ApplyLoop.java",
+            "            Result result = state.apply(command, request.caller(), at);\n",
+            "            Result result = state.apply(command,"
+                    + " proposal != null ? request.caller() : state.auth().root(), at);\n"),
+    JOINER_REJECTS_ITS_EARLIER_STATE(
+            Scenario.MEMBERSHIP,
+            "node/src/main/java/io/quorate/engine/node/membership/Bootstrap.java",
+            "!mayPrecedeOwnAddition(log, state, identity.memberId())",
+            "true"),
+    INTERRUPTED_JOIN_CHECKED_AGAIN(
+            Scenario.MEMBERSHIP,
+            "node/src/main/java/io/quorate/engine/node/membership/FirstStartValidator.java",
+            "if (stored.isPresent()) return resume(",
+            "if (false) return resume("),
+    INTERRUPTED_BOOTSTRAP_CHECKED_AGAIN(
+            Scenario.MEMBERSHIP,
+            "node/src/main/java/io/quorate/engine/node/membership/FirstStartValidator.java",
+            "if (stored.isPresent()) return;",
+            ""),
+    STORED_COMMIT_INDEX_TRUSTED(
+            Scenario.MEMBERSHIP,
+            "node/src/main/java/io/quorate/engine/node/storage/RaftLogStorage.java",
+            "commit = lastChange;",
+            ""),
+    GAUGES_NOT_RELOADED_WITH_A_SNAPSHOT(
+            Scenario.MEMBERSHIP,
+            "node/src/main/java/io/quorate/engine/node/apply/ApplyObserver.java",
+            "metrics.load(identity.memberId(), state);",
+            "");
+
+    private final Scenario scenario;
+    private final List<Mutant.Edit> edits;
+
+    InjectedBug(String source, String original, String mutated) {
+        this(new Mutant.Edit(source, original, mutated));
+    }
+
+    InjectedBug(Mutant.Edit... edits) {
+        this.scenario = Scenario.GENERAL;
+        this.edits = List.of(edits);
+    }
+
+    InjectedBug(Scenario scenario, String source, String original, String mutated) {
+        this.scenario = scenario;
+        this.edits = List.of(new Mutant.Edit(source, original, mutated));
+    }
+
+    Mutant inject(Path scratch) throws IOException {
+        return new Mutant(edits, scenario, scratch);
+    }
+}

@@ -1,0 +1,101 @@
+package io.quorate.engine.simulator.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.node.Node;
+import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.simulator.scenario.Scenario;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.RepetitionInfo;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/**
+ * A new cluster serves without waiting for the request timeout of 7 s. All times are simulated, and
+ * the number of the repetition is the seed.
+ */
+class LostRequestTest {
+    private static final int SEEDS = 10;
+    private static final long MILLI = 1_000_000;
+    private static final long MAX_ELECTION_MILLIS = 30_000;
+
+    // Kept, or the level would be collected with it.
+    private static final Logger LOGGER = Logger.getLogger("io.quorate");
+
+    private SimulatedCluster cluster;
+
+    @BeforeAll
+    static void silence() {
+        LOGGER.setLevel(Level.OFF);
+    }
+
+    @RepeatedTest(SEEDS)
+    void requestsWaitForTheConnectionToTheLeader(RepetitionInfo repetition) {
+        start(repetition);
+        Machine follower = cluster.machines().getFirst();
+        // It started first, so its own connections are still in their reconnect backoff.
+        cluster.machines().forEach(peer -> cluster.network().cut(follower.id(), peer.id()));
+        Node node = follower.incarnation().node();
+        await(MAX_ELECTION_MILLIS, () -> node.leader() != 0);
+        List<CompletableFuture<?>> requests =
+                List.of(
+                        node.ready(),
+                        node.propose(RegisterWorkload.put(RegisterWorkload.bytes("key"), "value")),
+                        node.readBarrier());
+        follower.incarnation().wake();
+        long connected = cluster.scheduler().now() + 50 * MILLI;
+        await(MAX_ELECTION_MILLIS, () -> cluster.scheduler().now() >= connected);
+        cluster.network().heal();
+        await(250, () -> requests.stream().allMatch(CompletableFuture::isDone));
+        requests.forEach(CompletableFuture::join);
+    }
+
+    @RepeatedTest(SEEDS)
+    void publicationIsRepeatedWhenTheNetworkDropsIt(RepetitionInfo repetition) {
+        start(repetition);
+        cluster.network().drop(message -> message.type() == MessageType.PROP);
+        await(MAX_ELECTION_MILLIS, () -> cluster.leader() != null);
+        long restored = cluster.scheduler().now() + 300 * MILLI;
+        await(MAX_ELECTION_MILLIS, () -> cluster.scheduler().now() >= restored);
+        assertFalse(allReady());
+        cluster.network().drop(message -> false);
+        await(1_300, this::allReady);
+    }
+
+    @RepeatedTest(SEEDS)
+    void publicationIsRepeatedWhenANewLeaderOverwritesIt(RepetitionInfo repetition) {
+        start(repetition);
+        await(MAX_ELECTION_MILLIS, () -> cluster.leader() != null);
+        Machine first = cluster.leader();
+        cluster.network()
+                .drop(message -> message.from() == first.id() || message.to() == first.id());
+        await(MAX_ELECTION_MILLIS, () -> cluster.leader() != null && cluster.leader() != first);
+        cluster.network().drop(message -> false);
+        await(1_300, this::allReady);
+    }
+
+    private void start(RepetitionInfo repetition) {
+        cluster = new SimulatedCluster(Scenario.RELIABLE, repetition.getCurrentRepetition());
+        cluster.machines().forEach(Machine::start);
+    }
+
+    private boolean allReady() {
+        return cluster.machines().stream()
+                .allMatch(machine -> machine.incarnation().node().ready().isDone());
+    }
+
+    private void await(long millis, BooleanSupplier condition) {
+        long deadline = cluster.scheduler().now() + millis * MILLI;
+        while (!condition.getAsBoolean()) {
+            assertTrue(cluster.scheduler().now() <= deadline, "not within " + millis + " ms");
+            cluster.step();
+        }
+    }
+}

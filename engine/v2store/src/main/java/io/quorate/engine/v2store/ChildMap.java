@@ -1,0 +1,139 @@
+package io.quorate.engine.v2store;
+
+import java.util.function.BiConsumer;
+
+/**
+ * The nodes of a directory by name, in the order of the names in UTF-8: an AVL tree that never
+ * changes. A change makes another one, which shares all but one path with it.
+ */
+public final class ChildMap {
+    /** Those of an empty directory. */
+    public static final ChildMap EMPTY = new ChildMap(null, null, null, null);
+
+    private final ChildMap left;
+    private final String name;
+    private final V2Node node;
+    private final ChildMap right;
+    private final int height;
+
+    private ChildMap(ChildMap left, String name, V2Node node, ChildMap right) {
+        this.left = left;
+        this.name = name;
+        this.node = node;
+        this.right = right;
+        this.height = name == null ? 0 : 1 + Math.max(left.height, right.height);
+    }
+
+    /** Whether there is none. */
+    public boolean isEmpty() {
+        return this == EMPTY;
+    }
+
+    /** The node of this name, or null. */
+    public V2Node get(String childName) {
+        ChildMap current = this;
+        while (current != EMPTY) {
+            int comparison = compare(childName, current.name);
+            if (comparison == 0) {
+                return current.node;
+            }
+            current = comparison < 0 ? current.left : current.right;
+        }
+        return null;
+    }
+
+    /** Visits all of them in order. */
+    public void forEach(BiConsumer<String, V2Node> visitor) {
+        if (this != EMPTY) {
+            left.forEach(visitor);
+            visitor.accept(name, node);
+            right.forEach(visitor);
+        }
+    }
+
+    /** These, with this node in the place of the one of its name, if there was one. */
+    ChildMap with(String childName, V2Node child) {
+        if (this == EMPTY) {
+            return new ChildMap(EMPTY, childName, child, EMPTY);
+        }
+        int comparison = compare(childName, name);
+        if (comparison == 0) {
+            return new ChildMap(left, name, child, right);
+        }
+        return comparison < 0
+                ? rebalance(left.with(childName, child), name, node, right)
+                : rebalance(left, name, node, right.with(childName, child));
+    }
+
+    /** These but for one, which may be missing. */
+    ChildMap without(String childName) {
+        if (this == EMPTY) {
+            return this;
+        }
+        int comparison = compare(childName, name);
+        if (comparison < 0) {
+            return rebalance(left.without(childName), name, node, right);
+        }
+        if (comparison > 0) {
+            return rebalance(left, name, node, right.without(childName));
+        }
+        if (left == EMPTY || right == EMPTY) {
+            return left == EMPTY ? right : left;
+        }
+        ChildMap successor = right;
+        while (successor.left != EMPTY) {
+            successor = successor.left;
+        }
+        return rebalance(left, successor.name, successor.node, right.without(successor.name));
+    }
+
+    /** The two sides differ by 2 in height at most. */
+    private static ChildMap rebalance(ChildMap left, String name, V2Node node, ChildMap right) {
+        if (left.height > right.height + 1) {
+            if (left.left.height >= left.right.height) {
+                return new ChildMap(
+                        left.left,
+                        left.name,
+                        left.node,
+                        new ChildMap(left.right, name, node, right));
+            }
+            ChildMap pivot = left.right;
+            return new ChildMap(
+                    new ChildMap(left.left, left.name, left.node, pivot.left),
+                    pivot.name,
+                    pivot.node,
+                    new ChildMap(pivot.right, name, node, right));
+        }
+        if (right.height > left.height + 1) {
+            if (right.right.height >= right.left.height) {
+                return new ChildMap(
+                        new ChildMap(left, name, node, right.left),
+                        right.name,
+                        right.node,
+                        right.right);
+            }
+            ChildMap pivot = right.left;
+            return new ChildMap(
+                    new ChildMap(left, name, node, pivot.left),
+                    pivot.name,
+                    pivot.node,
+                    new ChildMap(pivot.right, right.name, right.node, right.right));
+        }
+        return new ChildMap(left, name, node, right);
+    }
+
+    /** Order of the UTF-8 bytes, which is that of code points and not that of chars. */
+    private static int compare(String a, String b) {
+        int length = Math.min(a.length(), b.length());
+        for (int i = 0; i < length; i++) {
+            char x = a.charAt(i);
+            char y = b.charAt(i);
+            if (x != y) {
+                // Half of a code point above all that fit in one char.
+                boolean surrogate = Character.isSurrogate(x);
+                return surrogate == Character.isSurrogate(y) ? x - y : surrogate ? 1 : -1;
+            }
+        }
+        return a.length() - b.length();
+    }
+}

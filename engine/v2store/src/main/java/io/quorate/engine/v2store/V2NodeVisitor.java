@@ -1,0 +1,47 @@
+package io.quorate.engine.v2store;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+
+/** Receives the nodes of a depth-first traversal, siblings in order of name. */
+public interface V2NodeVisitor {
+    /**
+     * Visits a node before its children.
+     *
+     * @return whether to visit its children and then call {@link #leave}
+     */
+    boolean enter(String path, String name, V2Node node);
+
+    /** Visits a node after its children. */
+    void leave(V2Node node);
+
+    /**
+     * Visits all descendants of a directory. Does not recurse: clients choose the depth of the
+     * tree, and must not be able to overflow the stack.
+     */
+    default void traverse(String path, V2Node.Directory directory) {
+        // A step without a name leaves its node.
+        record Step(String parent, String name, V2Node node) {}
+        Deque<Step> pending = new ArrayDeque<>();
+        List<Step> children = new ArrayList<>();
+        directory.children().forEach((name, node) -> pending.addLast(new Step(path, name, node)));
+        for (Step step = pending.poll(); step != null; step = pending.poll()) {
+            if (step.name == null) {
+                leave(step.node);
+                continue;
+            }
+            String nodePath = V2Path.child(step.parent, step.name);
+            if (!enter(nodePath, step.name, step.node)) continue;
+            pending.push(new Step(nodePath, null, step.node));
+            if (step.node instanceof V2Node.Directory subdirectory) {
+                subdirectory
+                        .children()
+                        .forEach((name, node) -> children.add(new Step(nodePath, name, node)));
+                children.reversed().forEach(pending::push);
+                children.clear();
+            }
+        }
+    }
+}

@@ -1,0 +1,51 @@
+package io.quorate.engine.v2store;
+
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+
+/** How often the tree was asked for what, and with which outcome. Any thread. */
+public final class V2Statistics {
+    private final Map<Operation, Outcomes> outcomes = new EnumMap<>(Operation.class);
+    private final LongAdder expired = new LongAdder();
+
+    /** What is counted, in the order in which etcd shows it. */
+    public enum Operation {
+        GET,
+        SET,
+        DELETE,
+        UPDATE,
+        CREATE,
+        COMPARE_AND_SWAP,
+        COMPARE_AND_DELETE
+    }
+
+    private record Outcomes(LongAdder succeeded, LongAdder failed) {}
+
+    V2Statistics() {
+        for (Operation operation : Operation.values()) {
+            outcomes.put(operation, new Outcomes(new LongAdder(), new LongAdder()));
+        }
+    }
+
+    void increment(Operation operation, V2Result result) {
+        Outcomes counters = outcomes.get(operation);
+        (result instanceof V2Result.Rejection ? counters.failed : counters.succeeded).increment();
+    }
+
+    void countExpired(int nodes) {
+        expired.add(nodes);
+    }
+
+    public long succeeded(Operation operation) {
+        return outcomes.get(operation).succeeded.sum();
+    }
+
+    public long failed(Operation operation) {
+        return outcomes.get(operation).failed.sum();
+    }
+
+    public long expired() {
+        return expired.sum();
+    }
+}

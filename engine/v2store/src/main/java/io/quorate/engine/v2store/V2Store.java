@@ -1,0 +1,486 @@
+package io.quorate.engine.v2store;
+
+import io.quorate.engine.v2store.V2Result.Expired;
+import io.quorate.engine.v2store.V2Result.Found;
+import io.quorate.engine.v2store.V2Result.Lookup;
+import io.quorate.engine.v2store.V2Result.Rejection;
+import io.quorate.engine.v2store.V2StoreEvent.Action;
+
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/**
+ * The keys of the v2 API: files in directories, with the last changes and the watches that wait for
+ * the next ones. It knows neither disk nor network nor time.
+ *
+ * <p>One thread at a time changes it: {@link #apply}, {@link #recordClusterChange}, {@link
+ * #replace}. Any thread reads, without a lock: a read takes what the last finished command left. A
+ * refused command changes nothing.
+ *
+ * <p>Each change takes the next index. Clients see what is below {@link #KEYS_ROOT}; beside it are
+ * the users and roles of the v2 API, below {@link #AUTH_ROOT}.
+ */
+public final class V2Store {
+    /** Where clients' keys are. */
+    public static final String KEYS_ROOT = "/1";
+
+    /** Where users and roles are, as the API that changes them writes them. */
+    public static final String AUTH_ROOT = "/2";
+
+    private static final Set<String> READ_ONLY = Set.of(V2Path.ROOT, "/0", KEYS_ROOT);
+
+    /** Expiries before 2000 come from clients with a wrong clock, and are none. */
+    private static final long MIN_EXPIRY_NANOS = 946_684_800_000_000_000L;
+
+    private final V2WatchHub events = new V2WatchHub();
+    private final V2Statistics statistics = new V2Statistics();
+    private NodeTree nodes = new NodeTree();
+    private volatile Snapshot snapshot;
+    private volatile long nextExpiry = Long.MAX_VALUE;
+
+    /** What reads take. */
+    private record Snapshot(V2Node.Directory root, long index) {}
+
+    /** An empty tree. */
+    public V2Store() {
+        this(new V2StoreLoader());
+    }
+
+    /**
+     * A tree from its rows.
+     *
+     * @throws IllegalArgumentException when they are not those of a tree
+     */
+    public V2Store(V2StoreLoader loader) {
+        replace(loader);
+    }
+
+    /**
+     * Puts what was loaded in the place of this tree. Watches get what they have missed; where that
+     * is no longer kept, they end.
+     *
+     * @throws IllegalArgumentException when the rows are not those of a tree; then it stays
+     */
+    public void replace(V2StoreLoader loader) {
+        V2StoreLoader.LoadedState loaded = loader.load();
+        synchronized (events) {
+            nodes = loaded.nodes();
+            snapshot = new Snapshot(nodes.root(), loaded.index());
+            nextExpiry = nodes.nextExpiry();
+            events.replace(loaded.index(), loaded.events());
+        }
+    }
+
+    /** Index of the last change, 0 before the first. */
+    public long index() {
+        return snapshot.index;
+    }
+
+    /**
+     * The earliest end of a node's life, in nanoseconds since 1970; the largest number for none.
+     */
+    public long nextExpiry() {
+        return nextExpiry;
+    }
+
+    /** What this tree was asked and told since the start. */
+    public V2Statistics statistics() {
+        return statistics;
+    }
+
+    /** How many wait for changes. */
+    public int watcherCount() {
+        return events.watcherCount();
+    }
+
+    /** What stands at a path: found, or refused with the first part that is missing. */
+    public Lookup get(String path) {
+        Lookup result = find(V2Path.clean(path));
+        statistics.increment(V2Statistics.Operation.GET, result);
+        return result;
+    }
+
+    /** As {@link #get}, for what the server itself wants to know: not counted. */
+    public Lookup peek(String path) {
+        return find(V2Path.clean(path));
+    }
+
+    private Lookup find(String path) {
+        Snapshot current = snapshot;
+        return find(current.root, path, current.index);
+    }
+
+    /**
+     * What stands at a path below a directory.
+     *
+     * @param path clean
+     * @param index for the answer
+     */
+    static Lookup find(V2Node.Directory root, String path, long index) {
+        V2Node current = root;
+        for (int start = 1; start < path.length(); ) {
+            int slash = path.indexOf('/', start);
+            int end = slash < 0 ? path.length() : slash;
+            if (!(current instanceof V2Node.Directory directory)) {
+                return new Rejection(
+                        V2StoreError.NOT_A_DIRECTORY, path.substring(0, start - 1), index);
+            }
+            current = directory.children().get(path.substring(start, end));
+            if (current == null) {
+                return new Rejection(V2StoreError.KEY_NOT_FOUND, path.substring(0, end), index);
+            }
+            start = end + 1;
+        }
+        return new Found(path, current, index);
+    }
+
+    /**
+     * Waits for changes at a path.
+     *
+     * @param recursive whether those below it count too
+     * @param stream whether to go on after the first
+     * @param sinceIndex lowest index that is waited for, unsigned; 0 for the next one
+     * @param listener runs whenever the watch has something new to tell, in the thread that changes
+     *     the tree; must be short
+     */
+    public V2WatchResult watch(
+            String path, boolean recursive, boolean stream, long sinceIndex, Runnable listener) {
+        return events.watch(V2Path.clean(path), recursive, stream, sinceIndex, listener);
+    }
+
+    /**
+     * The hash of all nodes, as it follows from what is in the heap; takes time in proportion to
+     * them. Equal trees have equal ones.
+     */
+    public V2StoreHash hash() {
+        Snapshot current = snapshot;
+        long[] sum = {0};
+        NodeTree.walk(
+                V2Path.ROOT,
+                current.root,
+                (path, node) -> {
+                    if (node != current.root) {
+                        sum[0] +=
+                                V2RecordCodec.hash(
+                                        V2RecordCodec.key(path), V2RecordCodec.encode(path, node));
+                    }
+                });
+        return new V2StoreHash(current.index, sum[0]);
+    }
+
+    /**
+     * The hash of all nodes after an index, as it was kept with its change; empty when the change
+     * is no longer kept, or not there yet.
+     */
+    public OptionalLong hash(long index) {
+        return events.hash(index);
+    }
+
+    /**
+     * Applies a command. On return its effect is visible to reads, and the watches have it.
+     *
+     * @param loader takes what must be kept
+     */
+    public V2Result apply(V2Command command, V2RecordSink loader) {
+        return switch (command) {
+            case V2Command.Set set ->
+                    recordStatistics(V2Statistics.Operation.SET, set(set, loader));
+            case V2Command.Create create ->
+                    recordStatistics(V2Statistics.Operation.CREATE, create(create, loader));
+            case V2Command.Update update ->
+                    recordStatistics(V2Statistics.Operation.UPDATE, update(update, loader));
+            case V2Command.CompareAndSwap swap ->
+                    recordStatistics(
+                            V2Statistics.Operation.COMPARE_AND_SWAP, compareAndSwap(swap, loader));
+            case V2Command.Delete delete ->
+                    recordStatistics(V2Statistics.Operation.DELETE, delete(delete, loader));
+            case V2Command.CompareAndDelete delete ->
+                    recordStatistics(
+                            V2Statistics.Operation.COMPARE_AND_DELETE, delete(delete, loader));
+            case V2Command.Expire(long time) -> expire(time, loader);
+        };
+    }
+
+    private V2Result recordStatistics(V2Statistics.Operation kind, V2Result result) {
+        statistics.increment(kind, result);
+        return result;
+    }
+
+    /** Something of the cluster itself takes the next index; see {@link Action#CLUSTER}. */
+    public void recordClusterChange(V2RecordSink loader) {
+        publish(
+                new V2StoreEvent(Action.CLUSTER, "/0", null, null, true, 0, index() + 1),
+                null,
+                loader);
+    }
+
+    /**
+     * Hands on all nodes, and takes an index for it, so that a tree from these rows goes on behind
+     * this one. Its history begins there.
+     */
+    public void exportWithNewIndex(V2RecordSink loader) {
+        exportNodes(loader);
+        recordClusterChange(loader);
+    }
+
+    /** Hands on all nodes and the index as it is. A tree from these rows has no history. */
+    public void export(V2RecordSink loader) {
+        exportNodes(loader);
+        if (index() == 0) return;
+        var indexMarker =
+                new V2StoreEvent(
+                        Action.CLUSTER,
+                        V2StoreLoader.INDEX_MARKER_PATH,
+                        null,
+                        null,
+                        true,
+                        0,
+                        index());
+        loader.put(
+                V2RecordSink.Table.EVENTS,
+                V2RecordCodec.key(index()),
+                V2RecordCodec.encode(indexMarker, nodes.hash()));
+    }
+
+    /** Makes a tree without nodes a new one: index 0, no history. Any other stays as it is. */
+    public void resetIfEmpty(V2RecordSink loader) {
+        if (index() == 0 || nodes.hash() != new NodeTree().hash()) return;
+        for (long slot = Math.min(index(), V2WatchHub.HISTORY_SIZE); slot > 0; slot--) {
+            loader.delete(V2RecordSink.Table.EVENTS, V2RecordCodec.key(slot));
+        }
+        replace(new V2StoreLoader());
+    }
+
+    private void exportNodes(V2RecordSink loader) {
+        NodeTree.walk(
+                V2Path.ROOT,
+                nodes.root(),
+                (path, node) -> {
+                    if (!READ_ONLY.contains(path)) {
+                        byte[] record = V2RecordCodec.encode(path, node);
+                        loader.put(V2RecordSink.Table.NODES, V2RecordCodec.key(path), record);
+                    }
+                });
+    }
+
+    private V2Result set(V2Command.Set set, V2RecordSink loader) {
+        String path = V2Path.clean(set.path());
+        V2Node previous = null;
+        switch (find(path)) {
+            case Found found -> previous = found.node();
+            case Rejection rejection -> {
+                if (set.refresh() || rejection.error() != V2StoreError.KEY_NOT_FOUND) {
+                    return rejection;
+                }
+            }
+        }
+        if (READ_ONLY.contains(path)) {
+            return reject(V2StoreError.ROOT_IS_READ_ONLY, V2Path.ROOT);
+        }
+        if (previous instanceof V2Node.Directory) {
+            return reject(V2StoreError.NOT_A_FILE, path);
+        }
+        String value = set.refresh() ? value(previous) : set.value();
+        V2Node created = newNode(set.directory(), value, set.expires());
+        return put(Action.SET, path, created, previous, set.refresh(), set.time(), loader);
+    }
+
+    private V2Result create(V2Command.Create create, V2RecordSink loader) {
+        String path = V2Path.clean(create.path());
+        if (create.inOrder()) {
+            path = V2Path.child(path, "%020d".formatted(index() + 1));
+        }
+        if (READ_ONLY.contains(path)) {
+            return reject(V2StoreError.ROOT_IS_READ_ONLY, V2Path.ROOT);
+        }
+        return switch (find(path)) {
+            case Found existing -> reject(V2StoreError.KEY_EXISTS, path);
+            case Rejection rejection when rejection.error() != V2StoreError.KEY_NOT_FOUND ->
+                    rejection;
+            case Rejection missing -> {
+                V2Node created = newNode(create.directory(), create.value(), create.expires());
+                yield put(Action.CREATE, path, created, null, false, create.time(), loader);
+            }
+        };
+    }
+
+    private V2Node newNode(boolean directory, String value, long expires) {
+        long index = index() + 1;
+        long expiry = expires < MIN_EXPIRY_NANOS ? 0 : expires;
+        return directory
+                ? new V2Node.Directory(ChildMap.EMPTY, expiry, index, index)
+                : new V2Node.File(value, expiry, index, index);
+    }
+
+    private V2Result update(V2Command.Update update, V2RecordSink loader) {
+        String path = V2Path.clean(update.path());
+        if (READ_ONLY.contains(path)) {
+            return reject(V2StoreError.ROOT_IS_READ_ONLY, V2Path.ROOT);
+        }
+        if (!(find(path) instanceof Found(var found, var node, var index))) {
+            return find(path);
+        }
+        if (node instanceof V2Node.Directory && !update.value().isEmpty()) {
+            return reject(V2StoreError.NOT_A_FILE, path);
+        }
+        V2Node updated = updatedNode(node, update.value(), update.refresh(), update.expires());
+        return put(Action.UPDATE, path, updated, node, update.refresh(), update.time(), loader);
+    }
+
+    private V2Node updatedNode(V2Node node, String value, boolean refresh, long expires) {
+        return switch (node) {
+            case V2Node.File file ->
+                    new V2Node.File(
+                            refresh ? file.value() : value,
+                            expires,
+                            index() + 1,
+                            file.createdIndex());
+            // Its index stays, though the event has a new one.
+            case V2Node.Directory directory ->
+                    new V2Node.Directory(
+                            directory.children(),
+                            expires,
+                            directory.modifiedIndex(),
+                            directory.createdIndex());
+        };
+    }
+
+    private V2Result compareAndSwap(V2Command.CompareAndSwap swap, V2RecordSink loader) {
+        String path = V2Path.clean(swap.path());
+        if (READ_ONLY.contains(path)) {
+            return reject(V2StoreError.ROOT_IS_READ_ONLY, V2Path.ROOT);
+        }
+        return switch (compare(path, swap.precondition())) {
+            case Found(var found, var node, var index) ->
+                    put(
+                            Action.COMPARE_AND_SWAP,
+                            path,
+                            updatedNode(node, swap.value(), swap.refresh(), swap.expires()),
+                            node,
+                            swap.refresh(),
+                            swap.time(),
+                            loader);
+            case Rejection rejection -> rejection;
+        };
+    }
+
+    /** The file at a path if it is as expected, or why not. */
+    private Lookup compare(String path, V2Command.Precondition expected) {
+        Lookup result = find(path);
+        if (!(result instanceof Found found)) {
+            return result;
+        }
+        if (!(found.node() instanceof V2Node.File file)) {
+            return reject(V2StoreError.NOT_A_FILE, path);
+        }
+        String causes = "";
+        if (!expected.value().isEmpty() && !expected.value().equals(file.value())) {
+            causes = "[" + expected.value() + " != " + file.value() + "]";
+        }
+        if (expected.index() != 0 && expected.index() != file.modifiedIndex()) {
+            causes += causes.isEmpty() ? "" : " ";
+            causes +=
+                    "["
+                            + Long.toUnsignedString(expected.index())
+                            + " != "
+                            + file.modifiedIndex()
+                            + "]";
+        }
+        return causes.isEmpty() ? found : reject(V2StoreError.COMPARE_FAILED, causes);
+    }
+
+    private V2Result delete(V2Command.Delete delete, V2RecordSink loader) {
+        String path = V2Path.clean(delete.path());
+        if (READ_ONLY.contains(path)) {
+            return reject(V2StoreError.ROOT_IS_READ_ONLY, V2Path.ROOT);
+        }
+        if (!(find(path) instanceof Found(var found, var node, var index))) {
+            return find(path);
+        }
+        if (node instanceof V2Node.Directory directory && !delete.recursive()) {
+            if (!delete.directory()) {
+                return reject(V2StoreError.NOT_A_FILE, path);
+            }
+            if (!directory.children().isEmpty()) {
+                return reject(V2StoreError.DIRECTORY_NOT_EMPTY, path);
+            }
+        }
+        return remove(Action.DELETE, path, node, delete.time(), loader);
+    }
+
+    private V2Result delete(V2Command.CompareAndDelete delete, V2RecordSink loader) {
+        String path = V2Path.clean(delete.path());
+        return switch (compare(path, delete.precondition())) {
+            case Found(var found, var node, var index) ->
+                    remove(Action.COMPARE_AND_DELETE, path, node, delete.time(), loader);
+            case Rejection rejection -> rejection;
+        };
+    }
+
+    private V2Result expire(long time, V2RecordSink loader) {
+        int expired = 0;
+        for (Optional<String> path = nodes.firstExpired(time);
+                path.isPresent();
+                path = nodes.firstExpired(time)) {
+            if (find(path.get()) instanceof Found(var found, var node, var index)) {
+                remove(Action.EXPIRE, found, node, time, loader);
+            }
+            expired++;
+        }
+        statistics.countExpired(expired);
+        return new Expired(expired, index());
+    }
+
+    private Rejection reject(V2StoreError error, String cause) {
+        return new Rejection(error, cause, index());
+    }
+
+    private static String value(V2Node node) {
+        return node instanceof V2Node.File file ? file.value() : "";
+    }
+
+    private V2StoreEvent put(
+            Action action,
+            String path,
+            V2Node node,
+            V2Node previous,
+            boolean silent,
+            long time,
+            V2RecordSink loader) {
+        long index = index() + 1;
+        nodes.put(path, node, index, loader);
+        V2Node before = previous == null ? null : previous.withoutChildren();
+        return publish(
+                new V2StoreEvent(action, path, node.withoutChildren(), before, silent, time, index),
+                null,
+                loader);
+    }
+
+    private V2StoreEvent remove(
+            Action action, String path, V2Node node, long time, V2RecordSink loader) {
+        nodes.remove(path, node, loader);
+        V2StoreEvent change =
+                new V2StoreEvent(
+                        action, path, null, node.withoutChildren(), false, time, index() + 1);
+        return publish(change, node, loader);
+    }
+
+    private V2StoreEvent publish(V2StoreEvent change, V2Node removed, V2RecordSink loader) {
+        loader.put(
+                V2RecordSink.Table.EVENTS,
+                V2RecordCodec.key(change.index()),
+                V2RecordCodec.encode(change, nodes.hash()));
+        synchronized (events) {
+            snapshot = new Snapshot(nodes.root(), change.index());
+            nextExpiry = nodes.nextExpiry();
+            events.add(change, nodes.hash(), removed);
+        }
+        return change;
+    }
+
+    /** Ends all watches. */
+    public void close() {
+        events.close();
+    }
+}

@@ -1,0 +1,55 @@
+package io.quorate.engine.v2store;
+
+import io.quorate.engine.v2store.V2Command.CompareAndDelete;
+import io.quorate.engine.v2store.V2Command.CompareAndSwap;
+import io.quorate.engine.v2store.V2Command.Create;
+import io.quorate.engine.v2store.V2Command.Delete;
+import io.quorate.engine.v2store.V2Command.Expire;
+import io.quorate.engine.v2store.V2Command.Precondition;
+import io.quorate.engine.v2store.V2Command.Set;
+import io.quorate.engine.v2store.V2Command.Update;
+
+import java.util.List;
+import java.util.Random;
+
+/** Commands over few paths, so that they meet. */
+final class RandomCommands {
+    private static final long SECOND = 1_000_000_000;
+    private static final List<String> NAMES =
+            List.of("a", "b", "c", "_h", "é", "\ud83d\ude00", "ab");
+
+    private RandomCommands() {}
+
+    /**
+     * @param index of the tree now; time goes with it, a tenth of a second each
+     */
+    static V2Command next(Random random, long index, long start) {
+        long time = start + index * SECOND / 10;
+        long expires = random.nextInt(3) > 0 ? 0 : time + random.nextInt(60) * SECOND;
+        String path = path(random);
+        String value = "" + random.nextInt(4);
+        boolean flag = random.nextInt(4) == 0;
+        var expected =
+                new Precondition(
+                        random.nextBoolean() ? value : "",
+                        random.nextInt(3) == 0 ? index - random.nextInt(20) : 0);
+        return switch (random.nextInt(12)) {
+            case 0, 1, 2, 3 -> new Set(path, value, flag, expires, random.nextInt(9) == 0, time);
+            case 4 -> new Create(path, value, flag, false, expires, time);
+            case 5 -> new Create(path, value, flag, true, expires, time);
+            case 6 -> new Update(path, flag ? "" : value, expires, flag, time);
+            case 7, 8 -> new CompareAndSwap(path, expected, value, expires, flag, time);
+            case 9 -> new Delete(path, random.nextBoolean(), flag, time);
+            case 10 -> new CompareAndDelete(path, expected, time);
+            default -> new Expire(time);
+        };
+    }
+
+    private static String path(Random random) {
+        StringBuilder path = new StringBuilder(V2Store.KEYS_ROOT);
+        for (int depth = random.nextInt(4); depth >= 0; depth--) {
+            path.append('/').append(NAMES.get(random.nextInt(NAMES.size())));
+        }
+        return path.toString();
+    }
+}

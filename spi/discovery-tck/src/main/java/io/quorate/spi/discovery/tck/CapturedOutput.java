@@ -1,0 +1,72 @@
+package io.quorate.spi.discovery.tck;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.quorate.spi.discovery.DiscoveryException;
+import io.quorate.spi.discovery.DiscoveryProvider;
+import io.quorate.spi.plugin.Settings.Definition;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Handler;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+
+/**
+ * What people see of one question to a plugin.
+ *
+ * @param settings that the plugin asked for
+ * @param messages log lines of all levels, and the errors down to their causes
+ */
+record CapturedOutput(List<Definition> settings, List<String> messages) {
+    static CapturedOutput capture(DiscoveryProvider plugin, TestDiscoveryEnv env) {
+        List<String> messages = new CopyOnWriteArrayList<>();
+        Logger root = Logger.getLogger("");
+        Level originalLevel = root.getLevel();
+        List<Handler> originalHandlers = List.of(root.getHandlers());
+        Handler capturingHandler = new CapturingHandler(messages);
+        originalHandlers.forEach(root::removeHandler);
+        root.addHandler(capturingHandler);
+        root.setLevel(Level.ALL);
+        try {
+            plugin.discover(env);
+        } catch (DiscoveryException | IllegalArgumentException e) {
+            for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+                messages.add(cause.toString());
+            }
+        } finally {
+            root.setLevel(originalLevel);
+            root.removeHandler(capturingHandler);
+            originalHandlers.forEach(root::addHandler);
+        }
+        return new CapturedOutput(env.settings().definitions(), messages);
+    }
+
+    void assertDoesNotContain(String secret) {
+        if (secret == null || secret.isEmpty()) return;
+        for (String message : messages) assertFalse(message.contains(secret), message);
+    }
+
+    private static final class CapturingHandler extends Handler {
+        private final List<String> messages;
+
+        CapturingHandler(List<String> messages) {
+            this.messages = messages;
+            setLevel(Level.ALL);
+        }
+
+        @Override
+        public void publish(LogRecord logRecord) {
+            messages.add(logRecord.getMessage() + " " + Arrays.toString(logRecord.getParameters()));
+            if (logRecord.getThrown() != null) messages.add(logRecord.getThrown().toString());
+        }
+
+        @Override
+        public void flush() {}
+
+        @Override
+        public void close() {}
+    }
+}

@@ -1,0 +1,193 @@
+package io.quorate.spi.discovery.tck;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.spi.discovery.DiscoveryEnv;
+import io.quorate.spi.discovery.DiscoveryException;
+import io.quorate.spi.discovery.DiscoveryProvider;
+import io.quorate.spi.discovery.InitialCluster;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.TestExecutionListener;
+import org.junit.platform.launcher.TestIdentifier;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * A contract suite that cannot fail proves nothing: {@link InMemoryDiscoveryProvider} passes, and
+ * with one mistake the law that forbids it turns red.
+ */
+class DiscoveryContractMutationTest {
+    private static volatile Defect activeDefect;
+
+    /** Each with the law that finds it. */
+    enum Defect {
+        RETURNS_PARTIAL_CLUSTER("aMemberThatIsEarlyGetsNoPartOfTheAnswer") {
+            @Override
+            DiscoveryProvider plugin() {
+                return new InMemoryDiscoveryProvider() {
+                    @Override
+                    boolean waitsForAllMembers() {
+                        return false;
+                    }
+                };
+            }
+        },
+        USES_TOKEN_PER_MEMBER("allMembersGetTheSameWholeAnswer") {
+            @Override
+            DiscoveryProvider plugin() {
+                return new InMemoryDiscoveryProvider() {
+                    @Override
+                    InitialCluster result(Cluster cluster, DiscoveryEnv env, String token) {
+                        return new InitialCluster(cluster.members(), token + env.name());
+                    }
+                };
+            }
+        },
+        DROPS_URL("allMembersGetTheSameWholeAnswer") {
+            @Override
+            DiscoveryProvider plugin() {
+                return new InMemoryDiscoveryProvider() {
+                    @Override
+                    void register(Cluster cluster, DiscoveryEnv env) {
+                        cluster.members().put(env.name(), env.peerUrls().subList(0, 1));
+                    }
+                };
+            }
+        },
+        REPORTS_WRONG_LOCAL_NAME("allMembersGetTheSameWholeAnswer") {
+            @Override
+            DiscoveryProvider plugin() {
+                return new InMemoryDiscoveryProvider() {
+                    @Override
+                    InitialCluster result(Cluster cluster, DiscoveryEnv env, String token) {
+                        TreeMap<String, List<String>> members = cluster.members();
+                        return new InitialCluster(members, token, members.firstKey());
+                    }
+                };
+            }
+        },
+        IS_NOT_IDEMPOTENT("askingAgainDoesNoHarm") {
+            @Override
+            DiscoveryProvider plugin() {
+                return new InMemoryDiscoveryProvider() {
+                    @Override
+                    void register(Cluster cluster, DiscoveryEnv env) {
+                        if (cluster.members().containsKey(env.name())) {
+                            throw new DiscoveryException("found duplicate name");
+                        }
+                        super.register(cluster, env);
+                    }
+                };
+            }
+        },
+        THROWS_WRONG_EXCEPTION_ON_INTERRUPT("anInterruptEndsTheWait") {
+            @Override
+            DiscoveryProvider plugin() {
+                return new InMemoryDiscoveryProvider() {
+                    @Override
+                    void await(Cluster cluster) {
+                        try {
+                            cluster.wait();
+                        } catch (InterruptedException e) {
+                            throw new IllegalStateException(e);
+                        }
+                    }
+                };
+            }
+        },
+        ACCEPTS_UNKNOWN_SETTINGS("unknownSettingIsRefusedByName") {
+            @Override
+            DiscoveryProvider plugin() {
+                return new InMemoryDiscoveryProvider() {
+                    @Override
+                    void rejectUnknownSettings(DiscoveryEnv env) {}
+                };
+            }
+        },
+        READS_PASSWORD_AS_STRING("secretsAreInNoErrorAndInNoLogLine") {
+            @Override
+            DiscoveryProvider plugin() {
+                return new InMemoryDiscoveryProvider() {
+                    @Override
+                    String password(DiscoveryEnv env) {
+                        return env.settings().getString("password", "");
+                    }
+                };
+            }
+        },
+        LOGS_PASSWORD("secretsAreInNoErrorAndInNoLogLine") {
+            @Override
+            DiscoveryProvider plugin() {
+                return new InMemoryDiscoveryProvider() {
+                    @Override
+                    String password(DiscoveryEnv env) {
+                        String password = super.password(env);
+                        System.getLogger("heap")
+                                .log(System.Logger.Level.DEBUG, "login", Map.of("as", password));
+                        return password;
+                    }
+                };
+            }
+        },
+        LEAKS_PASSWORD_IN_ERROR("secretsAreInNoErrorAndInNoLogLine") {
+            @Override
+            DiscoveryProvider plugin() {
+                return new InMemoryDiscoveryProvider() {
+                    @Override
+                    DiscoveryException authenticationFailure(String password) {
+                        return new DiscoveryException("the password " + password + " is wrong");
+                    }
+                };
+            }
+        };
+
+        private final String detectingTest;
+
+        Defect(String detectingTest) {
+            this.detectingTest = detectingTest;
+        }
+
+        abstract DiscoveryProvider plugin();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void tckDetectsDefect(Defect defect) {
+        activeDefect = defect;
+        Map<String, TestExecutionResult> results = new ConcurrentHashMap<>();
+        LauncherFactory.create()
+                .execute(
+                        LauncherDiscoveryRequestBuilder.request()
+                                .selectors(
+                                        DiscoverySelectors.selectMethod(
+                                                DefectivePluginContract.class,
+                                                defect.detectingTest))
+                                .build(),
+                        new TestExecutionListener() {
+                            @Override
+                            public void executionFinished(
+                                    TestIdentifier test, TestExecutionResult result) {
+                                if (test.isTest()) results.put(test.getDisplayName(), result);
+                            }
+                        });
+        TestExecutionResult result = results.get(defect.detectingTest + "()");
+        assertEquals(TestExecutionResult.Status.FAILED, result.getStatus(), defect::toString);
+    }
+
+    /** Named so that no build takes it for a test of its own. */
+    static final class DefectivePluginContract extends HeapRegistryTest {
+        @Override
+        protected DiscoveryProvider provider() {
+            return activeDefect.plugin();
+        }
+    }
+}

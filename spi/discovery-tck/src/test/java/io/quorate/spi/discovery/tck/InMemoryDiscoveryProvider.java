@@ -1,0 +1,86 @@
+package io.quorate.spi.discovery.tck;
+
+import io.quorate.spi.discovery.DiscoveryEnv;
+import io.quorate.spi.discovery.DiscoveryException;
+import io.quorate.spi.discovery.DiscoveryProvider;
+import io.quorate.spi.discovery.InitialCluster;
+
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** A registry in the heap, where members wait for each other. Right; its children are not. */
+class InMemoryDiscoveryProvider implements DiscoveryProvider {
+    private static final Map<String, Cluster> CLUSTERS = new ConcurrentHashMap<>();
+
+    static Map<String, String> createCluster(int size) {
+        String token = "t" + CLUSTERS.size();
+        CLUSTERS.put(token, new Cluster(size, new TreeMap<>()));
+        return Map.of("token", token, "password", "open-sesame");
+    }
+
+    record Cluster(int size, TreeMap<String, List<String>> members) {}
+
+    @Override
+    public String name() {
+        return "heap";
+    }
+
+    @Override
+    public String description() {
+        return "members that meet in the heap";
+    }
+
+    @Override
+    public int spiMajor() {
+        return SPI_MAJOR;
+    }
+
+    @Override
+    public InitialCluster discover(DiscoveryEnv env) {
+        String token = env.settings().getString("token", "");
+        String password = password(env);
+        rejectUnknownSettings(env);
+        if (!password.equals("open-sesame")) throw authenticationFailure(password);
+        Cluster cluster = CLUSTERS.get(token);
+        synchronized (cluster) {
+            register(cluster, env);
+            cluster.notifyAll();
+            while (cluster.members.size() < cluster.size && waitsForAllMembers()) await(cluster);
+            return result(cluster, env, token);
+        }
+    }
+
+    void await(Cluster cluster) {
+        try {
+            cluster.wait();
+        } catch (InterruptedException e) {
+            throw new DiscoveryException("interrupted while waiting for members", e);
+        }
+    }
+
+    String password(DiscoveryEnv env) {
+        return env.settings().getSecret("password");
+    }
+
+    void rejectUnknownSettings(DiscoveryEnv env) {
+        env.settings().rejectUnknown();
+    }
+
+    DiscoveryException authenticationFailure(String password) {
+        return new DiscoveryException("the password is wrong");
+    }
+
+    void register(Cluster cluster, DiscoveryEnv env) {
+        cluster.members.put(env.name(), env.peerUrls());
+    }
+
+    boolean waitsForAllMembers() {
+        return true;
+    }
+
+    InitialCluster result(Cluster cluster, DiscoveryEnv env, String token) {
+        return new InitialCluster(cluster.members, token);
+    }
+}

@@ -1,0 +1,133 @@
+package io.quorate.spi.storage.tck;
+
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.spi.storage.StorageException;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/**
+ * Truncates and deletes the files of a store, as an interrupted copy, a file system repair or an
+ * operator does. Each result must either hold all acknowledged data, or be rejected with a {@link
+ * StorageException.CorruptionException} that names the directory and recommends a restore. Not
+ * thread-safe.
+ */
+final class FileLossInjector {
+    private static final String FORMAT_MARKER = "STAMP";
+    private static final int RANDOM_LOSSES = 4;
+
+    private final Path scratchDirectory;
+    private final Map<String, Set<Integer>> boundaries = new HashMap<>();
+    private Map<String, byte[]> observed = Map.of();
+
+    /** Creates the damaged copies below {@code scratchDirectory}. */
+    FileLossInjector(Path scratchDirectory) {
+        this.scratchDirectory = scratchDirectory;
+    }
+
+    /**
+     * Learns record boundaries without knowing the format: call it before and after a durable
+     * write. The write began at the first changed byte of a file, or at the aligned offset before.
+     */
+    void observe(Path storeDirectory) throws IOException {
+        Map<String, byte[]> current;
+        try {
+            current = DirectoryImages.capture(storeDirectory);
+        } catch (NoSuchFileException | UncheckedIOException renamedInTheBackground) {
+            observe(storeDirectory);
+            return;
+        }
+        current.forEach((name, bytes) -> {
+            int offset =
+                    observed.containsKey(name) ? Arrays.mismatch(observed.get(name), bytes) : -1;
+            if (offset < 0) return;
+            boolean appended = offset == observed.get(name).length;
+            boundaries
+                    .computeIfAbsent(name, _ -> new TreeSet<>())
+                    .add(appended ? offset : offset & ~7);
+        });
+        observed = current;
+    }
+
+    /**
+     * Applies every loss to a copy of a store that is not open.
+     *
+     * @param verifier opens a directory, asserts that it holds all acknowledged data, and closes it
+     */
+    void check(Path storeDirectory, Consumer<Path> verifier) throws IOException {
+        TreeMap<String, byte[]> image = DirectoryImages.capture(storeDirectory);
+        Path intact = DirectoryImages.write(image, scratchDirectory);
+        verifier.accept(intact);
+        DirectoryImages.delete(intact);
+        for (String name : image.keySet()) {
+            TreeMap<String, byte[]> corrupted = new TreeMap<>(image);
+            byte[] bytes = corrupted.remove(name);
+            runTrial(name + " deleted", corrupted, verifier);
+            Set<Integer> lengths = new TreeSet<>(List.of(0, bytes.length / 2, bytes.length - 1));
+            lengths.addAll(boundaries.getOrDefault(name, Set.of()));
+            for (int length : lengths) {
+                if (length < 0 || length >= bytes.length) continue;
+                corrupted.put(name, Arrays.copyOf(bytes, length));
+                runTrial(name + " truncated to " + length + " bytes", corrupted, verifier);
+            }
+        }
+        boundaries.clear();
+        assertTrue(image.containsKey(FORMAT_MARKER), "a store must write its " + FORMAT_MARKER);
+        runTrial(
+                "all but the stamp deleted",
+                Map.of(FORMAT_MARKER, image.get(FORMAT_MARKER)),
+                verifier);
+        Seeds.forEachSeed(RANDOM_LOSSES, seed -> loseSeveral(image, new Random(seed), verifier));
+    }
+
+    /** The stamp stays: the server, not the store, rejects a directory without one. */
+    private void loseSeveral(TreeMap<String, byte[]> image, Random random, Consumer<Path> verifier)
+            throws IOException {
+        Map<String, byte[]> corrupted = new TreeMap<>();
+        Map<String, Integer> lengths = new TreeMap<>();
+        image.forEach((name, bytes) -> {
+            int roll = name.equals(FORMAT_MARKER) ? 2 : random.nextInt(5);
+            if (roll == 0) return;
+            int length = roll == 1 ? random.nextInt(bytes.length + 1) : bytes.length;
+            corrupted.put(name, Arrays.copyOf(bytes, length));
+            lengths.put(name, length);
+        });
+        runTrial("only " + lengths + " left", corrupted, verifier);
+    }
+
+    private void runTrial(String loss, Map<String, byte[]> corrupted, Consumer<Path> verifier)
+            throws IOException {
+        Path path = DirectoryImages.write(corrupted, scratchDirectory);
+        try {
+            verifyOrReject(path, verifier);
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError(loss + ": " + e, e);
+        }
+        DirectoryImages.delete(path);
+    }
+
+    private static void verifyOrReject(Path path, Consumer<Path> verifier) {
+        try {
+            verifier.accept(path);
+        } catch (StorageException.CorruptionException e) {
+            String message = e.getMessage();
+            assertTrue(message.contains(path.toString()), "names no file: " + message);
+            assertTrue(message.contains("restore"), "recommends no restore: " + message);
+            // A supervisor restarts the member; the failed open must not have hidden the loss.
+            assertThrows(StorageException.CorruptionException.class, () -> verifier.accept(path));
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package io.quorate.spi.storage;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.spi.storage.StorageProvider.Part;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+class FormatMarkerTest {
+    private final FileIo io = new NioFileIo();
+
+    @TempDir Path directory;
+
+    private String rejectionMessage(FormatMarker marker) {
+        return assertThrows(
+                        StorageException.IncompatibleFormatException.class,
+                        () -> marker.verifyOrCreate(io, directory))
+                .getMessage();
+    }
+
+    @Test
+    void createsMarkerAndReturnsStoredFormat() {
+        assertEquals(2, new FormatMarker("file", Part.LOG, 2).verifyOrCreate(io, directory));
+        assertEquals(2, new FormatMarker("file", Part.LOG, 2).verifyOrCreate(io, directory));
+        assertEquals(2, new FormatMarker("file", Part.LOG, 5).verifyOrCreate(io, directory));
+    }
+
+    @Test
+    void rejectsDirectoryOfAnotherPlugin() {
+        new FormatMarker("xodus", Part.LOG, 1).verifyOrCreate(io, directory);
+        assertEquals(
+                directory
+                        + " was written by \"xodus\" format 1; this server uses \"file\"."
+                        + " See etcdutl migrate.",
+                rejectionMessage(new FormatMarker("file", Part.LOG, 1)));
+    }
+
+    @Test
+    void rejectsNewerFormatAndWrongPart() {
+        new FormatMarker("file", Part.LOG, 3).verifyOrCreate(io, directory);
+        assertEquals(
+                directory
+                        + " was written by \"file\" format 3; this server knows formats up to 2."
+                        + " Start the release that wrote it, or a later one.",
+                rejectionMessage(new FormatMarker("file", Part.LOG, 2)));
+        assertEquals(
+                directory
+                        + " holds a log, not a state; check the data directories in the"
+                        + " configuration.",
+                rejectionMessage(new FormatMarker("file", Part.STATE, 3)));
+    }
+
+    @Test
+    void detectsEverySingleBitFlip() throws IOException {
+        FormatMarker marker = new FormatMarker("file", Part.STATE, 1);
+        marker.verifyOrCreate(io, directory);
+        Path path = directory.resolve("STAMP");
+        byte[] original = Files.readAllBytes(path);
+        for (int bit = 0; bit < original.length * 8; bit++) {
+            byte[] corrupted = original.clone();
+            corrupted[bit / 8] ^= (byte) (1 << bit % 8);
+            Files.write(path, corrupted);
+            assertThrows(
+                    StorageException.CorruptionException.class,
+                    () -> marker.verifyOrCreate(io, directory));
+        }
+        Files.write(path, new byte[0]);
+        assertThrows(
+                StorageException.CorruptionException.class,
+                () -> marker.verifyOrCreate(io, directory));
+    }
+}

@@ -1,0 +1,78 @@
+package io.quorate.transport.common;
+
+import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.RejectionReason;
+import io.quorate.spi.transport.TransportHandler;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+
+/** Lets calls through to the handler until it closes, which waits for those inside. */
+public final class GuardedHandler implements TransportHandler, AutoCloseable {
+    private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
+    private final TransportHandler handler;
+    private boolean closed;
+
+    public GuardedHandler(TransportHandler handler) {
+        this.handler = handler;
+    }
+
+    @Override
+    public Optional<RejectionReason> admit(Peer from) {
+        lock.readLock().lock();
+        try {
+            // A member that stops says nothing about who may come in.
+            return closed ? Optional.empty() : handler.admit(from);
+        } finally {
+            lock.readLock().unlock();
+        }
+    }
+
+    @Override
+    public void onMessage(long from, byte[] message) {
+        invokeIfOpen(() -> handler.onMessage(from, message));
+    }
+
+    @Override
+    public void onMessages(long from, List<byte[]> messages) {
+        invokeIfOpen(() -> handler.onMessages(from, messages));
+    }
+
+    /** Not waited for: its stream fails when the connections are cut. */
+    @Override
+    public void onSnapshot(long from, byte[] header, InputStream body) throws IOException {
+        handler.onSnapshot(from, header, body);
+    }
+
+    @Override
+    public void onUnreachable(long to) {
+        invokeIfOpen(() -> handler.onUnreachable(to));
+    }
+
+    @Override
+    public void onRejected(long memberId, RejectionReason reason, String explanation) {
+        invokeIfOpen(() -> handler.onRejected(memberId, reason, explanation));
+    }
+
+    private void invokeIfOpen(Runnable call) {
+        lock.readLock().lock();
+        try {
+            if (!closed) call.run();
+        } finally {
+            lock.readLock().unlock();
+        }
+    }
+
+    @Override
+    public void close() {
+        lock.writeLock().lock();
+        try {
+            closed = true;
+        } finally {
+            lock.writeLock().unlock();
+        }
+    }
+}

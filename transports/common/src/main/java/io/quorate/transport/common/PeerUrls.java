@@ -1,0 +1,92 @@
+package io.quorate.transport.common;
+
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.spi.transport.Peer;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+
+/**
+ * Parses the URLs of a peer. The member list may contain invalid ones, which are skipped; a peer
+ * without a valid URL is unreachable. Thread-safe.
+ */
+public final class PeerUrls {
+    private static final System.Logger LOG = System.getLogger("io.quorate.transport.common");
+
+    /** Keeps a handshake far below the limits of the frame and of HTTP headers. */
+    private static final int MAX_ADVERTISED_CHARS = 2000;
+
+    private PeerUrls() {}
+
+    /** Returns the valid URLs in their original order; possibly none. */
+    public static List<MemberUrl> valid(Peer peer) {
+        return parse(peer, true, (url, error) -> {});
+    }
+
+    /**
+     * Returns the URLs to dial, and logs a warning for each other one.
+     *
+     * @param unixSockets whether the transport can dial Unix domain sockets
+     */
+    public static List<MemberUrl> dialable(Peer peer, boolean unixSockets) {
+        if (peer.urls().isEmpty()) warn(peer, "", "the member has no peer URL");
+        return parse(peer, unixSockets, (url, error) -> warn(peer, url, error));
+    }
+
+    /** Returns the URLs that a member sends in a handshake: valid ones, of bounded total length. */
+    public static List<String> advertised(Peer self) {
+        List<String> texts = new ArrayList<>();
+        int length = 0;
+        for (MemberUrl url : valid(self)) {
+            // A URL has at least six characters, so fewer than 256 fit.
+            int urlLength = url.text().length() + 2;
+            // A comma would split the URL in the header of etcd's protocol.
+            if (length + urlLength > MAX_ADVERTISED_CHARS || url.text().contains(",")) continue;
+            length += urlLength;
+            texts.add(url.text());
+        }
+        return texts;
+    }
+
+    /** Returns the failure of an attempt to reach a peer that has no URL to dial. */
+    public static IOException noneDialable() {
+        return new IOException("it has no usable peer URL");
+    }
+
+    private static List<MemberUrl> parse(
+            Peer peer, boolean unixSockets, BiConsumer<String, String> skipped) {
+        List<MemberUrl> urls = new ArrayList<>();
+        for (String text : peer.urls()) {
+            try {
+                MemberUrl url = MemberUrl.parse(text);
+                if (unixSockets || !url.isUnixSocket()) urls.add(url);
+                else skipped.accept(text, "this transport does not support Unix domain sockets");
+            } catch (InvalidValueException e) {
+                skipped.accept(text, e.getMessage());
+            }
+        }
+        return List.copyOf(urls);
+    }
+
+    private static void warn(Peer peer, String url, String error) {
+        String id = Long.toHexString(peer.memberId());
+        LOG.log(
+                WARNING,
+                "ignoring unusable peer URL",
+                LogFields.of(
+                        "remote-peer-id",
+                        id,
+                        "remote-peer-url",
+                        url,
+                        "error",
+                        error,
+                        "next-step",
+                        "etcdctl member update " + id + " --peer-urls=http://HOST:PORT"));
+    }
+}

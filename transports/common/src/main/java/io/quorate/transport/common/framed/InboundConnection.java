@@ -1,0 +1,307 @@
+package io.quorate.transport.common.framed;
+
+import static java.lang.System.Logger.Level.DEBUG;
+
+import io.quorate.spi.transport.HttpFallback;
+import io.quorate.spi.transport.RejectionReason;
+import io.quorate.spi.transport.TransportEnv;
+import io.quorate.spi.transport.TransportHandler;
+import io.quorate.transport.common.PeerRejectedException;
+import io.quorate.transport.common.PeerTls;
+import io.quorate.transport.common.SocketDeadlines;
+import io.quorate.transport.common.TransportSettings;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** One connection that somebody made to this member, from its first byte to its end. */
+final class InboundConnection implements Runnable, AutoCloseable {
+    private static final System.Logger LOG = System.getLogger("io.quorate.transport.common");
+
+    /** The first byte of a TLS handshake. */
+    private static final int TLS_HANDSHAKE = 22;
+
+    private static final byte[] HTTP2_PREFIX = "PRI ".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] EMPTY = {};
+
+    private final Socket raw;
+    private final boolean secure;
+    private final TransportEnv env;
+    private final TransportSettings settings;
+    private final TransportHandler handler;
+    private final SocketDeadlines deadlines;
+    private final Carrier carrier;
+    private volatile long from;
+
+    InboundConnection(
+            Socket raw,
+            boolean secure,
+            TransportEnv env,
+            TransportSettings settings,
+            TransportHandler handler,
+            SocketDeadlines deadlines,
+            Carrier carrier) {
+        this.carrier = carrier;
+        this.raw = raw;
+        this.secure = secure;
+        this.env = env;
+        this.settings = settings;
+        this.handler = handler;
+        this.deadlines = deadlines;
+    }
+
+    /** The member at the other end, 0 until it was let in. */
+    long from() {
+        return from;
+    }
+
+    @Override
+    public void close() {
+        try {
+            raw.close();
+        } catch (IOException e) {
+            // It is of no use any more, which is all that was wanted.
+        }
+    }
+
+    @Override
+    public void run() {
+        try (raw) {
+            Duration timeout = settings.connectTimeout().multipliedBy(2);
+            Optional<Handshake> handshake = Optional.empty();
+            FramedConnection connection = null;
+            Socket socket;
+            byte[] prefix;
+            try (var _ = deadlines.closeAfter(raw, timeout)) {
+                raw.setTcpNoDelay(true);
+                raw.setSoTimeout((int) timeout.toMillis());
+                socket = secure ? PeerTls.accept(env, raw, serverProtocols()) : raw;
+                prefix = socket.getInputStream().readNBytes(Carrier.PREFIX_BYTES);
+                if (prefix.length == Carrier.PREFIX_BYTES && carrier.matchesPrefix(prefix)) {
+                    connection =
+                            new FramedConnection(
+                                    carrier.accept(
+                                            raw,
+                                            withPrefix(prefix, socket),
+                                            socket.getOutputStream()));
+                    handshake = acceptHandshake(connection);
+                } else if (isAnotherTransport(prefix)) {
+                    socket.getOutputStream().write(carrier.mismatchResponse());
+                }
+            }
+            if (handshake.isPresent()) {
+                serve(connection, handshake.get());
+            } else if (connection == null) {
+                serveOtherProtocol(prefix, socket);
+            }
+        } catch (IOException e) {
+            onFailure(e);
+        }
+    }
+
+    private static InputStream withPrefix(byte[] prefix, Socket socket) throws IOException {
+        return new SequenceInputStream(new ByteArrayInputStream(prefix), socket.getInputStream());
+    }
+
+    private void onFailure(IOException e) {
+        if (from != 0) env.metrics().receiveFailed(from);
+        if (LOG.isLoggable(DEBUG)) {
+            String source = from == 0 ? "a stranger" : "peer " + Long.toHexString(from);
+            LOG.log(
+                    DEBUG,
+                    "connection of %s from %s ended: %s"
+                            .formatted(source, raw.getRemoteSocketAddress(), e.getMessage()));
+        }
+    }
+
+    /** A client that also speaks HTTP/1.1 is a tool that wants a page, so that comes first. */
+    private String[] serverProtocols() {
+        List<String> protocols = carrier.applicationProtocols();
+        if (protocols.isEmpty()) return new String[0];
+        return Stream.concat(Stream.of("http/1.1"), protocols.stream()).toArray(String[]::new);
+    }
+
+    private void serveOtherProtocol(byte[] prefix, Socket socket) throws IOException {
+        if (prefix.length < Carrier.PREFIX_BYTES) return;
+        Optional<HttpFallback> http = env.httpFallback();
+        if (isAnotherTransport(prefix)) {
+            reportMismatch(
+                    "speaks %s, but this member uses the transport \"%s\"; start all members of a cluster with the same --transport"
+                            .formatted(
+                                    FrameCodec.isPrefacePrefix(prefix)
+                                            ? "the protocol of \"tcp\""
+                                            : "HTTP/2",
+                                    carrier.name()));
+        } else if (prefix[0] == TLS_HANDSHAKE) {
+            reportMismatch(
+                    "speaks TLS, but this member listens without; use the same scheme (http or"
+                            + " https) in all peer URLs");
+        } else if (isHttp1(prefix) && http.isPresent()) {
+            raw.setSoTimeout(0);
+            http.get().serve(withPrefix(prefix, socket), socket.getOutputStream());
+        }
+    }
+
+    private void reportMismatch(String detail) {
+        handler.onRejected(
+                0,
+                RejectionReason.OTHER_TRANSPORT,
+                "the one who connected from " + raw.getRemoteSocketAddress() + " " + detail);
+    }
+
+    private boolean isAnotherTransport(byte[] prefix) {
+        return prefix.length == Carrier.PREFIX_BYTES
+                && !carrier.matchesPrefix(prefix)
+                && (FrameCodec.isPrefacePrefix(prefix) || Arrays.equals(prefix, HTTP2_PREFIX));
+    }
+
+    private static boolean isHttp1(byte[] prefix) {
+        for (byte b : prefix) {
+            if ((b < 'A' || b > 'Z') && b != ' ') return false;
+        }
+        return true;
+    }
+
+    private Optional<Handshake> acceptHandshake(FramedConnection connection) throws IOException {
+        FrameCodec codec = connection.codec();
+        codec.readPreface();
+        FrameCodec.Frame first = codec.read(FrameCodec.MAX_HANDSHAKE_BYTES);
+        if (first.kind() != FrameCodec.Kind.HELLO) throw new IOException("no greeting");
+        Handshake handshake = Handshake.decode(first.payload());
+        codec.writePreface();
+        Optional<PeerRejectedException> rejection = validate(handshake);
+        if (rejection.isPresent()) {
+            codec.write(FrameCodec.Kind.REJECTED, rejection.get().encode());
+            codec.flush();
+            handler.onRejected(
+                    handshake.from().memberId(),
+                    rejection.get().reason(),
+                    rejection.get().getMessage());
+            connection.awaitPeerClose();
+            return Optional.empty();
+        }
+        from = handshake.from().memberId();
+        codec.write(FrameCodec.Kind.WELCOME, env.version());
+        codec.flush();
+        return Optional.of(handshake);
+    }
+
+    private Optional<PeerRejectedException> validate(Handshake handshake) {
+        if (handshake.clusterId() != env.clusterId()) {
+            return reject(
+                    RejectionReason.CLUSTER_ID_MISMATCH,
+                    "member %x belongs to cluster %x, but member %x to cluster %x; check the peer URLs and --initial-cluster-token of both, and whether one has the data directory of another cluster"
+                            .formatted(
+                                    handshake.from().memberId(),
+                                    handshake.clusterId(),
+                                    env.self().memberId(),
+                                    env.clusterId()));
+        }
+        if (handshake.to() != env.self().memberId()) {
+            return reject(
+                    RejectionReason.MEMBER_ID_MISMATCH,
+                    "member %x looks for member %x, but at this address is member %x; check the peer URLs of both in the member list"
+                            .formatted(
+                                    handshake.from().memberId(),
+                                    handshake.to(),
+                                    env.self().memberId()));
+        }
+        if (!major(handshake.version()).equals(major(env.version()))) {
+            return reject(
+                    RejectionReason.INCOMPATIBLE_VERSION,
+                    "member %x runs release %s, which does not go together with release %s of member %x; run releases of one major version"
+                            .formatted(
+                                    handshake.from().memberId(),
+                                    handshake.version(),
+                                    env.version(),
+                                    env.self().memberId()));
+        }
+        return handler.admit(handshake.from())
+                .map(reason ->
+                        new PeerRejectedException(
+                                reason,
+                                "member %x does not let member %x in: %s"
+                                        .formatted(
+                                                env.self().memberId(),
+                                                handshake.from().memberId(),
+                                                reason)));
+    }
+
+    private static Optional<PeerRejectedException> reject(
+            RejectionReason reason, String explanation) {
+        return Optional.of(new PeerRejectedException(reason, explanation));
+    }
+
+    private static String major(String version) {
+        int dot = version.indexOf('.');
+        return dot < 0 ? version : version.substring(0, dot);
+    }
+
+    private void serve(FramedConnection connection, Handshake handshake) throws IOException {
+        connection.readTimeout((int) settings.idleTimeout().toMillis());
+        switch (handshake.type()) {
+            case MESSAGES -> serveMessages(connection);
+            case SNAPSHOT -> serveSnapshot(connection);
+        }
+    }
+
+    private void serveMessages(FramedConnection connection) throws IOException {
+        List<byte[]> batch = new ArrayList<>();
+        while (true) {
+            FrameCodec.Frame frame = connection.codec().read(FrameCodec.MAX_FRAME_BYTES);
+            switch (frame.kind()) {
+                case MESSAGE -> {
+                    env.metrics().received(from, frame.payload().length);
+                    batch.add(frame.payload());
+                }
+                case PING -> connection.send(FrameCodec.Kind.PONG, frame.payload());
+                default -> throw new IOException("among messages came " + frame.kind());
+            }
+            if (!batch.isEmpty() && !connection.codec().hasFrame()) {
+                handler.onMessages(from, batch);
+                batch.clear();
+            }
+        }
+    }
+
+    private void serveSnapshot(FramedConnection connection) throws IOException {
+        FrameCodec.Frame first = connection.codec().read(FrameCodec.MAX_FRAME_BYTES);
+        if (first.kind() != FrameCodec.Kind.SNAPSHOT_HEADER) {
+            throw new IOException("no snapshot header");
+        }
+        SnapshotInputStream body =
+                new SnapshotInputStream(connection, bytes -> env.metrics().received(from, bytes));
+        // The sender must not take a long installation for a dead peer.
+        Duration interval = settings.pingInterval();
+        try (var _ = deadlines.repeat(interval, () -> sendKeepAlive(connection))) {
+            handler.onSnapshot(from, first.payload(), body);
+            if (!body.atEnd()) throw new IOException("the snapshot was not read to its end");
+        } catch (IOException | RuntimeException e) {
+            String reason = String.valueOf(e.getMessage());
+            connection.send(
+                    FrameCodec.Kind.SNAPSHOT_REJECTED, reason.getBytes(StandardCharsets.UTF_8));
+            connection.awaitPeerClose();
+            throw e instanceof IOException io ? io : new IOException(e);
+        }
+        connection.send(FrameCodec.Kind.SNAPSHOT_ACCEPTED, EMPTY);
+        connection.awaitPeerClose();
+    }
+
+    private static void sendKeepAlive(FramedConnection connection) {
+        try {
+            connection.send(FrameCodec.Kind.PONG, EMPTY);
+        } catch (IOException e) {
+            connection.close();
+        }
+    }
+}

@@ -1,0 +1,194 @@
+package io.quorate.transport.common.framed;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.SnapshotBody;
+import io.quorate.spi.transport.TransportEnv;
+import io.quorate.spi.transport.TransportException;
+import io.quorate.transport.common.PeerUrls;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.concurrent.CompletableFuture;
+
+/** One snapshot on its way to a peer, on a connection and a thread of its own. */
+final class OutboundSnapshot implements Runnable {
+    private final Peer peer;
+    private final byte[] header;
+    private final SnapshotBody body;
+    private final TransportEnv env;
+    private final PeerDialer dialer;
+    private final CompletableFuture<Void> result;
+    private volatile FramedConnection connection;
+    private volatile boolean cancelled;
+
+    OutboundSnapshot(
+            Peer peer,
+            byte[] header,
+            SnapshotBody body,
+            TransportEnv env,
+            PeerDialer dialer,
+            CompletableFuture<Void> result) {
+        this.peer = peer;
+        this.header = header;
+        this.body = body;
+        this.env = env;
+        this.dialer = dialer;
+        this.result = result;
+    }
+
+    long to() {
+        return peer.memberId();
+    }
+
+    /** Gives up; the future fails. */
+    void cancel() {
+        cancelled = true;
+        FramedConnection current = connection;
+        if (current != null) current.close();
+    }
+
+    @Override
+    public void run() {
+        // Callers that wait for the result find the body released.
+        IOException failure = null;
+        try (body;
+                FramedConnection current = dial()) {
+            connection = current;
+            // After the assignment, so that either this or cancel() sees the other.
+            if (cancelled) throw new IOException("the peer was removed, or the transport closed");
+            send(current);
+        } catch (IOException e) {
+            failure = e;
+        } catch (RuntimeException | Error e) {
+            failure = new IOException("the snapshot cannot be read: " + e, e);
+        }
+        if (failure == null) {
+            result.complete(null);
+        } else {
+            env.metrics().sendFailed(peer.memberId(), 1);
+            result.completeExceptionally(
+                    new TransportException(
+                            "a snapshot did not reach peer %x: %s"
+                                    .formatted(peer.memberId(), failure.getMessage()),
+                            failure));
+        }
+    }
+
+    private FramedConnection dial() throws IOException {
+        IOException last = PeerUrls.noneDialable();
+        for (MemberUrl url : PeerUrls.valid(peer)) {
+            try {
+                return dialer.dial(peer, url, Handshake.ConnectionType.SNAPSHOT);
+            } catch (IOException e) {
+                last = e;
+            }
+        }
+        throw last;
+    }
+
+    private void send(FramedConnection current) throws IOException {
+        CompletableFuture<Void> response = new CompletableFuture<>();
+        Thread.ofVirtual()
+                .name("snapshot-answer-of-" + Long.toHexString(peer.memberId()))
+                .start(() -> readResponse(current, response));
+        current.codec().write(FrameCodec.Kind.SNAPSHOT_HEADER, header);
+        try (ChunkOutputStream chunks =
+                new ChunkOutputStream(current, bytes -> env.metrics().sent(to(), bytes))) {
+            body.writeTo(chunks);
+            chunks.complete();
+        } catch (IOException | RuntimeException | Error e) {
+            // The refusal of the receiver says more than the broken pipe that follows it.
+            if (response.isCompletedExceptionally()) awaitResponse(response);
+            abort(current, e);
+            throw e;
+        }
+        awaitResponse(response);
+    }
+
+    private static void awaitResponse(CompletableFuture<Void> response) throws IOException {
+        Throwable failure = response.handle((done, thrown) -> thrown).join();
+        if (failure instanceof IOException e) throw e;
+        if (failure != null) throw new IOException(failure);
+    }
+
+    private static void abort(FramedConnection current, Throwable cause) {
+        try {
+            current.codec()
+                    .write(FrameCodec.Kind.SNAPSHOT_ABORT, String.valueOf(cause.getMessage()));
+            current.codec().flush();
+        } catch (IOException e) {
+            cause.addSuppressed(e);
+        }
+    }
+
+    private static void readResponse(FramedConnection current, CompletableFuture<Void> response) {
+        try {
+            while (!response.isDone()) {
+                FrameCodec.Frame frame = current.codec().read(FrameCodec.MAX_HANDSHAKE_BYTES);
+                switch (frame.kind()) {
+                    case SNAPSHOT_ACCEPTED -> response.complete(null);
+                    case SNAPSHOT_REJECTED ->
+                            throw new IOException("the peer says: " + frame.text());
+                    // It only says that the peer is alive.
+                    case PONG -> {}
+                    default -> throw new IOException("the peer answered with " + frame.kind());
+                }
+            }
+        } catch (IOException e) {
+            response.completeExceptionally(e);
+            // Ends a write that the peer does not take any more.
+            current.close();
+        }
+    }
+
+    /** Hears of bytes that were sent. */
+    interface ByteCounter {
+        void add(long add);
+    }
+
+    /** Bytes as frames of bounded size. */
+    private static final class ChunkOutputStream extends OutputStream {
+        private static final int CHUNK_BYTES = 256 << 10;
+
+        private final FramedConnection connection;
+        private final ByteCounter counter;
+        private final byte[] chunk = new byte[CHUNK_BYTES];
+        private int used;
+
+        ChunkOutputStream(FramedConnection connection, ByteCounter counter) {
+            this.connection = connection;
+            this.counter = counter;
+        }
+
+        @Override
+        public void write(int b) throws IOException {
+            if (used == CHUNK_BYTES) send();
+            chunk[used++] = (byte) b;
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            int position = offset;
+            while (position < offset + length) {
+                if (used == CHUNK_BYTES) send();
+                int count = Math.min(CHUNK_BYTES - used, offset + length - position);
+                System.arraycopy(bytes, position, chunk, used, count);
+                used += count;
+                position += count;
+            }
+        }
+
+        private void send() throws IOException {
+            connection.codec().write(FrameCodec.Kind.SNAPSHOT_CHUNK, chunk, used);
+            counter.add(used);
+            used = 0;
+        }
+
+        void complete() throws IOException {
+            if (used > 0) send();
+            connection.codec().write(FrameCodec.Kind.SNAPSHOT_END);
+            connection.codec().flush();
+        }
+    }
+}

@@ -1,0 +1,161 @@
+package io.quorate.transport.common.framed;
+
+import io.quorate.api.common.HostLookup;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.tls.ChannelSocket;
+import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.RejectionReason;
+import io.quorate.spi.transport.TransportEnv;
+import io.quorate.transport.common.PeerRejectedException;
+import io.quorate.transport.common.PeerTls;
+import io.quorate.transport.common.SocketDeadlines;
+import io.quorate.transport.common.TransportSettings;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.UnknownHostException;
+import java.nio.channels.SocketChannel;
+import java.util.List;
+
+import javax.net.ssl.SSLException;
+
+/** Makes connections to peers, up to the point where the peer has let this member in. */
+final class PeerDialer {
+    private final TransportEnv env;
+    private final TransportSettings settings;
+    private final SocketDeadlines deadlines;
+    private final Carrier carrier;
+
+    PeerDialer(
+            TransportEnv env,
+            TransportSettings settings,
+            SocketDeadlines deadlines,
+            Carrier carrier) {
+        this.carrier = carrier;
+        this.env = env;
+        this.settings = settings;
+        this.deadlines = deadlines;
+    }
+
+    /**
+     * Connects to one URL of a peer.
+     *
+     * @throws PeerRejectedException when one of the two does not want to talk to the other
+     */
+    FramedConnection dial(Peer peer, MemberUrl url, Handshake.ConnectionType streamType)
+            throws IOException {
+        int timeout = (int) settings.connectTimeout().toMillis();
+        boolean spilling =
+                streamType == Handshake.ConnectionType.MESSAGES && carrier.supportsDirectWrites();
+        Socket raw = connect(url, spilling, timeout);
+        boolean done = false;
+        try (var _ = deadlines.closeAfter(raw, settings.connectTimeout().multipliedBy(2))) {
+            raw.setSoTimeout(timeout);
+            Socket appSocket = PeerTls.connect(env, raw, url, carrier.applicationProtocols());
+            FramedConnection connection = establish(raw, appSocket, peer, url, streamType);
+            connection.readTimeout((int) settings.idleTimeout().toMillis());
+            done = true;
+            return connection;
+        } catch (Carrier.OtherProtocolException e) {
+            if (e.requiresTls()) {
+                throw new IOException(
+                        url
+                                + " is answered with TLS; use https in the peer URLs of all"
+                                + " members, and give each keys by --peer-cert-file and"
+                                + " --peer-key-file",
+                        e);
+            }
+            throw new PeerRejectedException(
+                    RejectionReason.OTHER_TRANSPORT,
+                    "the server at %s does not answer in the protocol of the transport \"%s\"; start all members of a cluster with the same --transport (rafthttp beside members of etcd), and check the peer URL"
+                            .formatted(url, carrier.name()));
+        } finally {
+            if (!done) raw.close();
+        }
+    }
+
+    private Socket connect(MemberUrl url, boolean spilling, int timeout) throws IOException {
+        Socket socket =
+                url.isUnixSocket()
+                        ? ChannelSocket.connect(url.socketPath(), timeout)
+                        : connectToHost(url, spilling, timeout);
+        return spilling ? new SpillingSocket(socket.getChannel()) : socket;
+    }
+
+    /** Tries the addresses of the host in turn: a peer may listen at one of them only. */
+    private Socket connectToHost(MemberUrl url, boolean withChannel, int timeout)
+            throws IOException {
+        IOException first = null;
+        for (InetSocketAddress address : addresses(url)) {
+            Socket socket = withChannel ? SocketChannel.open().socket() : carrier.socket(url);
+            try (var _ = deadlines.closeAfter(socket, settings.connectTimeout().multipliedBy(2))) {
+                socket.connect(address, timeout);
+                socket.setTcpNoDelay(true);
+                return socket;
+            } catch (IOException e) {
+                socket.close();
+                if (first == null) first = e;
+            }
+        }
+        throw first;
+    }
+
+    private static List<InetSocketAddress> addresses(MemberUrl url) {
+        try {
+            return HostLookup.addresses(url.host()).stream()
+                    .map(address -> new InetSocketAddress(address, url.port()))
+                    .toList();
+        } catch (UnknownHostException e) {
+            // A carrier may need the name only; the others say that it is unknown.
+            return List.of(InetSocketAddress.createUnresolved(url.host(), url.port()));
+        }
+    }
+
+    private FramedConnection establish(
+            Socket raw,
+            Socket appSocket,
+            Peer peer,
+            MemberUrl url,
+            Handshake.ConnectionType streamType)
+            throws IOException {
+        try {
+            FramedConnection connection =
+                    new FramedConnection(
+                            carrier.connect(
+                                    raw,
+                                    appSocket.getInputStream(),
+                                    appSocket.getOutputStream(),
+                                    url));
+            handshake(connection.codec(), peer, streamType);
+            if (raw instanceof SpillingSocket socket) connection.spillTo(socket);
+            return connection;
+        } catch (SocketException | SSLException e) {
+            throw PeerTls.explainFailure(appSocket, e);
+        }
+    }
+
+    private void handshake(FrameCodec codec, Peer peer, Handshake.ConnectionType streamType)
+            throws IOException {
+        codec.writePreface();
+        codec.write(
+                FrameCodec.Kind.HELLO,
+                new Handshake(
+                                env.clusterId(),
+                                env.self(),
+                                peer.memberId(),
+                                env.version(),
+                                streamType)
+                        .encode());
+        codec.flush();
+        codec.readPreface();
+        FrameCodec.Frame response = codec.read(FrameCodec.MAX_HANDSHAKE_BYTES);
+        switch (response.kind()) {
+            case WELCOME -> {}
+            case REJECTED -> throw PeerRejectedException.decode(response.payload());
+            default ->
+                    throw new IOException("the peer answered the greeting with " + response.kind());
+        }
+    }
+}

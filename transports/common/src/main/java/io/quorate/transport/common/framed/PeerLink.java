@@ -1,0 +1,275 @@
+package io.quorate.transport.common.framed;
+
+import static java.lang.System.Logger.Level.DEBUG;
+import static java.lang.System.Logger.Level.INFO;
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.TransportEnv;
+import io.quorate.spi.transport.TransportHandler;
+import io.quorate.transport.common.MessageQueue;
+import io.quorate.transport.common.PeerRejectedException;
+import io.quorate.transport.common.PeerUrls;
+import io.quorate.transport.common.TransportSettings;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.locks.ReentrantLock;
+
+import javax.net.ssl.SSLException;
+
+/**
+ * Messages to one peer: a queue, a connection, and the thread that brings one to the other.
+ *
+ * <pre>
+ * first attempt --welcome--> connected --failure--> broken --welcome--> connected
+ *       \--failure--> broken
+ *
+ * first attempt, connected   messages are queued
+ * broken                     messages are dropped, for they would be old when they arrived
+ * </pre>
+ *
+ * A second thread reads the answers to pings; when none comes for too long it cuts the connection,
+ * which also ends a write that hangs.
+ *
+ * <p>While nothing waits, the sender writes short messages by itself, if the connection can take
+ * them without waiting: to wake the link's thread costs as much as the write. That thread is then
+ * for pings, long messages and slow peers.
+ *
+ * <p>The thread is one of the platform. A virtual one that waits for a socket is woken by a poller,
+ * which itself has to be woken, then by a carrier; on the way of a put to a follower and back that
+ * is half of the processor time, and a third of the wait of a lone client.
+ */
+final class PeerLink {
+    private static final System.Logger LOG = System.getLogger("io.quorate.transport.common");
+
+    /** To sum and encrypt more would keep the sender longer than to wake the link's thread. */
+    private static final int MAX_DIRECT_WRITE_BYTES = 32 << 10;
+
+    private final Peer peer;
+    private final List<MemberUrl> urls;
+    private final TransportEnv env;
+    private final TransportSettings settings;
+    private final TransportHandler handler;
+    private final PeerDialer dialer;
+    private final MessageQueue queue;
+
+    /**
+     * Held from taking messages to their flush, so that none overtakes. Senders never wait for it.
+     */
+    private final ReentrantLock writeLock = new ReentrantLock();
+
+    private volatile FramedConnection connection;
+    private volatile boolean connected;
+    private volatile boolean closed;
+    private volatile boolean overflowing;
+    private volatile long connectedSince;
+
+    /** Why TLS failed when that was last told; for the link's own thread. */
+    private String lastTlsError = "";
+
+    PeerLink(
+            Peer peer,
+            TransportEnv env,
+            TransportSettings settings,
+            TransportHandler handler,
+            PeerDialer dialer) {
+        this.peer = peer;
+        this.urls = PeerUrls.dialable(peer, true);
+        this.env = env;
+        this.settings = settings;
+        this.handler = handler;
+        this.dialer = dialer;
+        this.queue = new MessageQueue(settings.queueBytes(), settings.queueMessages());
+        Thread.ofPlatform().daemon().name("peer-to-" + peerIdHex()).start(this::run);
+    }
+
+    Peer peer() {
+        return peer;
+    }
+
+    /** See {@link io.quorate.spi.transport.Transport#sendAll}. */
+    void send(List<byte[]> messages) {
+        if (!writeDirectly(messages)) messages.forEach(this::enqueue);
+    }
+
+    /** Whether the messages were written, or lost with the connection. */
+    private boolean writeDirectly(List<byte[]> messages) {
+        FramedConnection current = connection;
+        long bytes = bytes(messages);
+        if (current == null || bytes > MAX_DIRECT_WRITE_BYTES || !writeLock.tryLock()) return false;
+        try {
+            if (!current.isWritable() || !queue.isEmpty()) return false;
+            for (byte[] message : messages) current.codec().write(FrameCodec.Kind.MESSAGE, message);
+            current.codec().flush();
+            env.metrics().sent(peer.memberId(), bytes);
+        } catch (IOException | RuntimeException e) {
+            env.metrics().sendFailed(peer.memberId(), messages.size());
+            current.close();
+        } finally {
+            writeLock.unlock();
+        }
+        // The link's thread drains the spill, or connects anew.
+        if (!current.isWritable()) queue.wakeup();
+        return true;
+    }
+
+    private static long bytes(List<byte[]> messages) {
+        long bytes = 0;
+        for (byte[] message : messages) bytes += message.length;
+        return bytes;
+    }
+
+    private void enqueue(byte[] message) {
+        if (queue.offer(message)) return;
+        env.metrics().sendFailed(peer.memberId(), 1);
+        // Once for each time that the queue overflows, not once for each message.
+        if (connected && !overflowing) {
+            overflowing = true;
+            handler.onUnreachable(peer.memberId());
+        }
+    }
+
+    OptionalLong connectedSince() {
+        return connected ? OptionalLong.of(connectedSince) : OptionalLong.empty();
+    }
+
+    /** Ends the link; its thread ends soon after. */
+    void close() {
+        closed = true;
+        queue.close();
+        FramedConnection current = connection;
+        if (current != null) current.close();
+    }
+
+    private void run() {
+        int failures = 0;
+        try {
+            while (!closed) {
+                boolean wasConnected = runConnection(failures);
+                failures = wasConnected ? 1 : failures + 1;
+                if (closed) return;
+                env.metrics().sendFailed(peer.memberId(), queue.suspend());
+                handler.onUnreachable(peer.memberId());
+                queue.sleep(settings.backoffNanos(failures));
+            }
+        } catch (InterruptedException e) {
+            throw new AssertionError("nobody interrupts this thread", e);
+        }
+    }
+
+    /** One connection from its beginning to its end; false when there was none. */
+    private boolean runConnection(int failures) throws InterruptedException {
+        if (urls.isEmpty()) return false;
+        MemberUrl url = urls.get(failures % urls.size());
+        boolean established = false;
+        try (FramedConnection current = dialer.dial(peer, url, Handshake.ConnectionType.MESSAGES)) {
+            connection = current;
+            // After the assignment, so that either this or end() sees the other.
+            if (closed) return false;
+            established = true;
+            onConnected(url);
+            Thread.ofVirtual().name("peer-pongs-of-" + peerIdHex()).start(() -> readPongs(current));
+            write(current);
+        } catch (PeerRejectedException e) {
+            handler.onRejected(peer.memberId(), e.reason(), e.getMessage());
+        } catch (IOException | RuntimeException e) {
+            if (!closed) logFailure(url, established, failures, e);
+        } finally {
+            if (established) onDisconnected();
+        }
+        return established;
+    }
+
+    private void onConnected(MemberUrl url) {
+        connectedSince = System.nanoTime();
+        lastTlsError = "";
+        // In this order, so that no message is dropped once the peer is reported as connected.
+        queue.resume();
+        connected = true;
+        env.metrics().connected(peer.memberId());
+        LOG.log(INFO, "connected to peer " + peerIdHex() + " at " + url);
+    }
+
+    private void onDisconnected() {
+        connected = false;
+        env.metrics().disconnected(peer.memberId());
+    }
+
+    /**
+     * A peer that is down is nothing to tell every second, and nothing to warn of. One that refuses
+     * this member may have been down before.
+     */
+    private void logFailure(MemberUrl url, boolean established, int failures, Exception e) {
+        boolean newTlsError =
+                e instanceof SSLException && !String.valueOf(e.getMessage()).equals(lastTlsError);
+        if (newTlsError) lastTlsError = e.getMessage();
+        boolean warn = established || newTlsError;
+        System.Logger.Level level = warn ? WARNING : failures == 0 ? INFO : DEBUG;
+        if (LOG.isLoggable(level)) {
+            String prefix =
+                    established ? "lost the connection to peer " : "cannot connect to peer ";
+            LOG.log(level, prefix + peerIdHex() + " at " + url + ": " + e.getMessage());
+        }
+    }
+
+    private void write(FramedConnection current) throws IOException, InterruptedException {
+        long interval = settings.pingInterval().toNanos();
+        long nextPing = System.nanoTime();
+        List<byte[]> batch = new ArrayList<>();
+        while (!current.isClosed()) {
+            queue.await(nextPing - System.nanoTime());
+            long now = System.nanoTime();
+            boolean ping = now - nextPing >= 0;
+            if (ping) nextPing = now + interval;
+            writeLock.lock();
+            try {
+                if (!queue.drainTo(batch, 0)) return;
+                overflowing = false;
+                write(current, batch, ping);
+            } finally {
+                writeLock.unlock();
+            }
+            batch.clear();
+        }
+        throw new IOException("the peer does not answer");
+    }
+
+    private void write(FramedConnection current, List<byte[]> batch, boolean ping)
+            throws IOException {
+        for (byte[] message : batch) {
+            current.codec().write(FrameCodec.Kind.MESSAGE, message);
+            current.drain();
+        }
+        if (ping) current.codec().write(FrameCodec.Kind.PING, nanos(System.nanoTime()));
+        current.codec().flush();
+        current.drain();
+        if (!batch.isEmpty()) env.metrics().sent(peer.memberId(), bytes(batch));
+    }
+
+    private void readPongs(FramedConnection current) {
+        try (current) {
+            while (true) {
+                FrameCodec.Frame frame = current.codec().read(FrameCodec.MAX_HANDSHAKE_BYTES);
+                if (frame.kind() == FrameCodec.Kind.PONG && frame.payload().length == Long.BYTES) {
+                    long sent = ByteBuffer.wrap(frame.payload()).getLong();
+                    env.metrics().roundTrip(peer.memberId(), System.nanoTime() - sent);
+                }
+            }
+        } catch (IOException e) {
+            // The writer finds the connection closed and says so.
+        }
+    }
+
+    private static byte[] nanos(long nanos) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(nanos).array();
+    }
+
+    private String peerIdHex() {
+        return Long.toHexString(peer.memberId());
+    }
+}

@@ -1,0 +1,57 @@
+package io.quorate.transport.common.framed;
+
+import java.io.IOException;
+import java.io.InputStream;
+
+/** The body of a snapshot that comes in; ends only where the sender said that it ends. */
+final class SnapshotInputStream extends InputStream {
+    private static final byte[] EMPTY = {};
+
+    private final FramedConnection connection;
+    private final OutboundSnapshot.ByteCounter received;
+    private byte[] chunk = EMPTY;
+    private int position;
+    private boolean finished;
+
+    SnapshotInputStream(FramedConnection connection, OutboundSnapshot.ByteCounter received) {
+        this.connection = connection;
+        this.received = received;
+    }
+
+    /** Whether everything was read, end mark included; reads the mark if it comes next. */
+    boolean atEnd() throws IOException {
+        return !fill();
+    }
+
+    @Override
+    public int read() throws IOException {
+        return fill() ? chunk[position++] & 0xff : -1;
+    }
+
+    @Override
+    public int read(byte[] target, int offset, int length) throws IOException {
+        if (length == 0) return 0;
+        if (!fill()) return -1;
+        int count = Math.min(length, chunk.length - position);
+        System.arraycopy(chunk, position, target, offset, count);
+        position += count;
+        return count;
+    }
+
+    private boolean fill() throws IOException {
+        while (position == chunk.length && !finished) {
+            FrameCodec.Frame frame = connection.codec().read(FrameCodec.MAX_FRAME_BYTES);
+            switch (frame.kind()) {
+                case SNAPSHOT_CHUNK -> {
+                    chunk = frame.payload();
+                    position = 0;
+                    received.add(chunk.length);
+                }
+                case SNAPSHOT_END -> finished = true;
+                case SNAPSHOT_ABORT -> throw new IOException("the sender gave up: " + frame.text());
+                default -> throw new IOException("inside a snapshot came " + frame.kind());
+            }
+        }
+        return position < chunk.length;
+    }
+}

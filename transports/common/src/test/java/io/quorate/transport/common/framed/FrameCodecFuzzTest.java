@@ -1,0 +1,88 @@
+package io.quorate.transport.common.framed;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
+import io.quorate.fuzz.FuzzInputs;
+import io.quorate.fuzz.FuzzTarget;
+import io.quorate.spi.transport.RejectionReason;
+import io.quorate.transport.common.PeerRejectedException;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.Arrays;
+import java.util.List;
+
+/** Fuzz target for the framing and the handshake of the tcp, http2 and hazelcast transports. */
+class FrameCodecFuzzTest {
+    private static final FrameCodec.Kind[] KINDS = FrameCodec.Kind.values();
+
+    /**
+     * Each part is the kind and payload of a frame, which gets a valid checksum. The last part is
+     * appended as it is.
+     */
+    @FuzzTarget(rejects = IOException.class)
+    void frames(byte[] input) throws IOException {
+        List<byte[]> parts = FuzzInputs.split(input);
+        var bytes = new ByteArrayOutputStream();
+        var sender = new FrameCodec(InputStream.nullInputStream(), bytes);
+        sender.writePreface();
+        for (byte[] part : parts.subList(0, parts.size() - 1)) {
+            if (part.length == 0) continue;
+            sender.write(
+                    KINDS[Math.floorMod(part[0], KINDS.length)],
+                    Arrays.copyOfRange(part, 1, part.length));
+        }
+        sender.flush();
+        bytes.write(parts.getLast());
+
+        var codec =
+                new FrameCodec(
+                        new ByteArrayInputStream(bytes.toByteArray()),
+                        OutputStream.nullOutputStream());
+        codec.readPreface();
+        while (true) {
+            FrameCodec.Frame frame = codec.read(FrameCodec.MAX_FRAME_BYTES);
+            codec.hasFrame();
+            switch (frame.kind()) {
+                case HELLO -> Handshake.decode(frame.payload());
+                case REJECTED -> {
+                    byte[] encoded = PeerRejectedException.decode(frame.payload()).encode();
+                    assertArrayEquals(
+                            encoded,
+                            assertDoesNotThrow(() -> PeerRejectedException.decode(encoded))
+                                    .encode());
+                }
+                case SNAPSHOT_END -> {
+                    return;
+                }
+                default -> frame.text();
+            }
+        }
+    }
+
+    static List<byte[]> framesSeeds() throws IOException {
+        byte[] handshake =
+                FrameCodec.encodePayload(out -> {
+                    out.write(FrameCodec.Kind.HELLO.ordinal());
+                    for (long id = 1; id <= 3; id++) out.writeLong(id);
+                    out.writeUTF("3.7.0");
+                    out.write(Handshake.ConnectionType.SNAPSHOT.ordinal());
+                    out.write(1);
+                    out.writeUTF("https://a:2380");
+                });
+        byte[] rejected =
+                FrameCodec.encodePayload(out -> {
+                    out.write(FrameCodec.Kind.REJECTED.ordinal());
+                    out.write(new PeerRejectedException(RejectionReason.REMOVED, "why").encode());
+                });
+        var end = new ByteArrayOutputStream();
+        var codec = new FrameCodec(InputStream.nullInputStream(), end);
+        codec.write(FrameCodec.Kind.SNAPSHOT_END);
+        codec.flush();
+        return List.of(FuzzInputs.join(List.of(handshake, rejected, end.toByteArray())));
+    }
+}

@@ -1,0 +1,95 @@
+package io.quorate.transport.common.framed;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.channels.SocketChannel;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class SpillingSocketTest {
+    private SpillingSocket socket;
+    private Socket peer;
+
+    @BeforeEach
+    void connect() throws IOException {
+        try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            socket = new SpillingSocket(SocketChannel.open(server.getLocalSocketAddress()));
+            peer = server.accept();
+        }
+        socket.enableSpilling();
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        socket.close();
+        peer.close();
+    }
+
+    /** Writes from one array until megabytes are spilled, and returns all that was written. */
+    private byte[] overfill() throws IOException {
+        var written = new ByteArrayOutputStream();
+        Random random = new Random(1);
+        byte[] chunk = new byte[300_001];
+        for (int spilled = 0; spilled < 40; spilled += socket.hasSpill() ? 1 : 0) {
+            random.nextBytes(chunk);
+            socket.getOutputStream().write(chunk);
+            written.write(chunk);
+        }
+        return written.toByteArray();
+    }
+
+    private static <T> Future<T> runAsync(Callable<T> work) {
+        var task = new FutureTask<>(work);
+        Thread.ofVirtual().start(task);
+        return task;
+    }
+
+    @Test
+    void writesDoNotBlockAndSpilledBytesArriveInOrder() throws Exception {
+        byte[] written = overfill();
+        Future<byte[]> read = runAsync(peer.getInputStream()::readAllBytes);
+        socket.drain();
+        assertFalse(socket.hasSpill());
+        socket.close();
+        assertArrayEquals(written, read.get());
+    }
+
+    @Test
+    void closeUnblocksReadAndDrain() throws Exception {
+        overfill();
+        Future<?> drain =
+                runAsync(() -> {
+                    socket.drain();
+                    return null;
+                });
+        socket.setSoTimeout(50);
+        assertThrows(SocketTimeoutException.class, () -> socket.getInputStream().read());
+        socket.setSoTimeout(0);
+        Future<?> read = runAsync(() -> socket.getInputStream().read());
+        socket.close();
+        for (Future<?> wait : List.of(drain, read)) {
+            assertInstanceOf(
+                    IOException.class,
+                    assertThrows(ExecutionException.class, wait::get).getCause());
+        }
+    }
+}

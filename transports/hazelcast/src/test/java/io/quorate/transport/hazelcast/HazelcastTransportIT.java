@@ -1,0 +1,75 @@
+package io.quorate.transport.hazelcast;
+
+import io.quorate.spi.transport.Transport;
+import io.quorate.spi.transport.TransportEnv;
+import io.quorate.spi.transport.TransportHandler;
+import io.quorate.spi.transport.TransportProvider;
+import io.quorate.spi.transport.tck.TransportContract;
+
+import java.util.Map;
+
+/** Members with odd and with even ids are in different members of the Hazelcast cluster. */
+final class HazelcastTransportIT extends TransportContract {
+    @Override
+    protected TransportProvider provider() {
+        return onSharedCluster();
+    }
+
+    /** The transport on members of Hazelcast that run already. */
+    static TransportProvider onSharedCluster() {
+        return new SharedClusterProvider();
+    }
+
+    @Override
+    protected boolean usesTcp() {
+        return false;
+    }
+
+    @Override
+    protected boolean supportsTls() {
+        return false;
+    }
+
+    @Override
+    protected Map<String, String> shortTimeoutSettings() {
+        return Map.of(
+                "connect-timeout", "2s",
+                "ping-interval", "100ms",
+                "idle-timeout", "2s",
+                "backoff-min", "5ms",
+                "backoff-max", "50ms");
+    }
+
+    @Override
+    protected Map<String, String> smallQueueSettings() {
+        return Map.of("queue-bytes", "1MiB", "ping-interval", "100ms", "backoff-max", "50ms");
+    }
+
+    private static final class SharedClusterProvider implements TransportProvider {
+        @Override
+        public String name() {
+            return HazelcastTransportProvider.NAME;
+        }
+
+        @Override
+        public String description() {
+            return "on members that run already";
+        }
+
+        @Override
+        public int spiMajor() {
+            return SPI_MAJOR;
+        }
+
+        @Override
+        public Transport open(TransportEnv env, TransportHandler handler) {
+            boolean odd = env.self().memberId() % 2 != 0;
+            return HazelcastTransportProvider.open(
+                    env,
+                    env.settings(),
+                    handler,
+                    odd ? SharedHazelcastCluster.FIRST : SharedHazelcastCluster.SECOND,
+                    () -> {});
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package io.quorate.transport.hazelcast;
+
+import com.hazelcast.core.HazelcastInstance;
+
+import io.quorate.spi.plugin.Settings;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Two members of a Hazelcast cluster, started as the transport starts its own. They serve all tests
+ * of this module, for each start takes seconds.
+ */
+final class SharedHazelcastCluster {
+    static final List<Integer> PORTS = List.of(freePort(), freePort());
+    static final HazelcastInstance FIRST = start(0);
+    static final HazelcastInstance SECOND = start(1);
+
+    private SharedHazelcastCluster() {}
+
+    private static HazelcastInstance start(int index) {
+        String members = "127.0.0.1:" + PORTS.getFirst() + ",127.0.0.1:" + PORTS.getLast();
+        Map<String, String> settings =
+                Map.of("listen", "127.0.0.1:" + PORTS.get(index), "members", members);
+        return HazelcastSettings.of(new Settings("transport hazelcast", settings)).start();
+    }
+
+    private static int freePort() {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+    }
+}

@@ -1,0 +1,174 @@
+package io.quorate.transport.hazelcast;
+
+import io.quorate.spi.plugin.Settings;
+import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.RejectionReason;
+import io.quorate.spi.transport.SnapshotBody;
+import io.quorate.spi.transport.Transport;
+import io.quorate.spi.transport.TransportEnv;
+import io.quorate.spi.transport.TransportHandler;
+import io.quorate.spi.transport.TransportMetrics;
+import io.quorate.spi.transport.TransportProvider;
+import io.quorate.spi.transport.TransportTls;
+import io.quorate.transport.tcp.TcpTransportProvider;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+
+/**
+ * The figures of the README: two members in one process, by {@code hazelcast} and by {@code tcp} in
+ * turns. A message of 300 bytes goes there and another comes back, as an entry and its
+ * acknowledgement do; then a snapshot goes.
+ */
+@EnabledIfSystemProperty(named = "transport.figures", matches = "true")
+final class TransportBenchmarkTest {
+    private static final int MESSAGES = 5_000;
+    private static final int SNAPSHOT_MIB = 512;
+
+    @Test
+    void comparesRoundTripsAndSnapshotsWithTcp() throws Exception {
+        System.out.println("transport   p50 us   p99 us   CPU us   snapshot MiB/s");
+        for (int round = 0; round < 4; round++) {
+            measure(HazelcastTransportIT.onSharedCluster());
+            measure(new TcpTransportProvider());
+        }
+    }
+
+    private static void measure(TransportProvider provider) throws Exception {
+        TestMember first = new TestMember(1);
+        TestMember second = new TestMember(2);
+        try (Transport a = provider.open(first, first);
+                Transport b = provider.open(second, second)) {
+            a.putPeer(second.asPeer(b));
+            b.putPeer(first.asPeer(a));
+            second.respond = () -> b.send(1, new byte[20]);
+            while (a.connectedSince(2).isEmpty() || b.connectedSince(1).isEmpty()) Thread.sleep(10);
+            long[] nanos = new long[MESSAGES];
+            for (int warm = 0; warm < MESSAGES; warm++) roundTrip(a, first);
+            long cpu = cpu();
+            for (int i = 0; i < MESSAGES; i++) {
+                long start = System.nanoTime();
+                roundTrip(a, first);
+                nanos[i] = System.nanoTime() - start;
+            }
+            cpu = cpu() - cpu;
+            Arrays.sort(nanos);
+            long start = System.nanoTime();
+            a.sendSnapshot(2, new byte[1], new Zeros()).join();
+            double seconds = (System.nanoTime() - start) / 1e9;
+            System.out.printf(
+                    "%-9s %8d %8d %8d %16.0f%n",
+                    provider.name(),
+                    nanos[MESSAGES / 2] / 1000,
+                    nanos[MESSAGES * 99 / 100] / 1000,
+                    cpu / MESSAGES / 1000,
+                    SNAPSHOT_MIB / seconds);
+        }
+    }
+
+    private static void roundTrip(Transport transport, TestMember member)
+            throws InterruptedException {
+        transport.send(2, new byte[300]);
+        member.arrivals.acquire();
+    }
+
+    private static long cpu() {
+        return ProcessHandle.current().info().totalCpuDuration().orElseThrow().toNanos();
+    }
+
+    private static final class Zeros implements SnapshotBody {
+        @Override
+        public void writeTo(OutputStream out) throws IOException {
+            for (int i = 0; i < SNAPSHOT_MIB; i++) out.write(new byte[1 << 20]);
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    /** A member. */
+    private static final class TestMember implements TransportEnv, TransportHandler {
+        final Semaphore arrivals = new Semaphore(0);
+        private final long id;
+        volatile Runnable respond = () -> {};
+
+        TestMember(long id) {
+            this.id = id;
+        }
+
+        Peer asPeer(Transport transport) {
+            int port = transport.addresses().getFirst().getPort();
+            return new Peer(id, List.of("http://localhost:" + port));
+        }
+
+        @Override
+        public long clusterId() {
+            return 1;
+        }
+
+        @Override
+        public Peer self() {
+            return new Peer(id, List.of("http://localhost:1"));
+        }
+
+        @Override
+        public String version() {
+            return "3.7.1";
+        }
+
+        @Override
+        public List<InetSocketAddress> listenAddresses() {
+            return List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        }
+
+        @Override
+        public Settings settings() {
+            return new Settings("transport", Map.of());
+        }
+
+        @Override
+        public Optional<TransportTls> tls() {
+            return Optional.empty();
+        }
+
+        @Override
+        public TransportMetrics metrics() {
+            return TransportMetrics.NONE;
+        }
+
+        @Override
+        public Optional<RejectionReason> admit(Peer from) {
+            return Optional.empty();
+        }
+
+        @Override
+        public void onMessage(long from, byte[] message) {
+            arrivals.release();
+            respond.run();
+        }
+
+        @Override
+        public void onSnapshot(long from, byte[] header, InputStream body) throws IOException {
+            body.transferTo(OutputStream.nullOutputStream());
+        }
+
+        @Override
+        public void onUnreachable(long to) {}
+
+        @Override
+        public void onRejected(long memberId, RejectionReason reason, String explanation) {
+            throw new AssertionError(explanation);
+        }
+    }
+}

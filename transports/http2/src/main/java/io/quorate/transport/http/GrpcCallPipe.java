@@ -1,0 +1,199 @@
+package io.quorate.transport.http;
+
+import io.quorate.transport.common.framed.Pipe;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.SocketTimeoutException;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.Objects;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * The two directions of one HTTP/2 stream as streams of bytes. What comes in is asked for a few
+ * chunks ahead, so that the window of the stream holds back a sender that is faster than the
+ * reader.
+ */
+final class GrpcCallPipe implements Pipe {
+    /** Chunks that may wait for the reader. */
+    static final int PREFETCH_CHUNKS = 8;
+
+    static final int CHUNK_BYTES = 64 << 10;
+
+    private static final byte[] EMPTY = {};
+
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition changed = lock.newCondition();
+    private final Call call;
+    private final InputStream in = new CallInputStream();
+    private final OutputStream out = new CallOutputStream();
+    // Guarded by lock.
+    private final Deque<byte[]> chunks = new ArrayDeque<>();
+    private boolean complete;
+    private String failure;
+    private volatile int timeoutMillis;
+
+    GrpcCallPipe(Call call) {
+        this.call = call;
+    }
+
+    /** The stream below. */
+    interface Call {
+        /** Sends a chunk, which belongs to the call then; blocks while too much waits. */
+        void send(byte[] chunk);
+
+        /** Lets so many more chunks come. */
+        void request(int chunks);
+
+        /** Cuts the connection; may be called repeatedly. */
+        void abort();
+    }
+
+    /** A chunk came. Never more than were requested. */
+    void received(byte[] chunk) {
+        lock.lock();
+        try {
+            chunks.add(chunk);
+            changed.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** The other side says nothing more. */
+    void completed() {
+        lock.lock();
+        try {
+            complete = true;
+            changed.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** The stream is broken; the first reason counts. */
+    void failed(String reason) {
+        lock.lock();
+        try {
+            if (failure == null) failure = reason;
+            changed.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Override
+    public InputStream in() {
+        return in;
+    }
+
+    @Override
+    public OutputStream out() {
+        return out;
+    }
+
+    @Override
+    public void setReadTimeout(int millis) {
+        timeoutMillis = millis;
+    }
+
+    @Override
+    public void close() {
+        failed("closed");
+        call.abort();
+    }
+
+    /** The next chunk, empty at the end. */
+    private byte[] nextChunk() throws IOException {
+        lock.lock();
+        try {
+            int millis = timeoutMillis;
+            long remainingNanos = millis == 0 ? Long.MAX_VALUE : millis * 1_000_000L;
+            while (chunks.isEmpty() && !complete && failure == null) {
+                if (remainingNanos <= 0) {
+                    throw new SocketTimeoutException("nothing came in " + millis + " ms");
+                }
+                remainingNanos = changed.awaitNanos(remainingNanos);
+            }
+            // What came before a failure is still good.
+            if (!chunks.isEmpty()) return chunks.poll();
+            if (failure != null) throw new IOException(failure);
+            return EMPTY;
+        } catch (InterruptedException e) {
+            throw new AssertionError("nobody interrupts this thread", e);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void requireOpen() throws IOException {
+        lock.lock();
+        try {
+            if (failure != null) throw new IOException(failure);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private final class CallInputStream extends InputStream {
+        private byte[] chunk = EMPTY;
+        private int position;
+
+        @Override
+        public int read() throws IOException {
+            return fill() ? chunk[position++] & 0xff : -1;
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            Objects.checkFromIndexSize(offset, length, target.length);
+            if (length == 0) return 0;
+            if (!fill()) return -1;
+            int count = Math.min(length, chunk.length - position);
+            System.arraycopy(chunk, position, target, offset, count);
+            position += count;
+            return count;
+        }
+
+        @Override
+        public int available() {
+            return chunk.length - position;
+        }
+
+        private boolean fill() throws IOException {
+            while (position == chunk.length) {
+                byte[] next = nextChunk();
+                if (next.length == 0) return false;
+                chunk = next;
+                position = 0;
+                call.request(1);
+            }
+            return true;
+        }
+    }
+
+    private final class CallOutputStream extends OutputStream {
+        @Override
+        public void write(int b) throws IOException {
+            write(new byte[] {(byte) b}, 0, 1);
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            Objects.checkFromIndexSize(offset, length, bytes.length);
+            for (int written = 0; written < length; ) {
+                int count = Math.min(CHUNK_BYTES, length - written);
+                int from = offset + written;
+                requireOpen();
+                call.send(Arrays.copyOfRange(bytes, from, from + count));
+                written += count;
+            }
+            // A chunk given to a stream that broke meanwhile went nowhere.
+            requireOpen();
+        }
+    }
+}

@@ -1,0 +1,129 @@
+package io.quorate.transport.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.spi.plugin.Settings;
+import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.RejectionReason;
+import io.quorate.spi.transport.Transport;
+import io.quorate.spi.transport.TransportEnv;
+import io.quorate.spi.transport.TransportHandler;
+import io.quorate.spi.transport.TransportMetrics;
+import io.quorate.spi.transport.TransportProvider;
+import io.quorate.spi.transport.TransportTls;
+import io.quorate.transport.tcp.TcpTransportProvider;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+
+/** Members of one cluster that were started with different transports. */
+@Timeout(60)
+final class TransportMismatchTest {
+    @Test
+    void tcpAndHttp2MembersBothReportMismatch() throws InterruptedException {
+        assertBothReportMismatch(new TcpTransportProvider(), new HttpTransportProvider());
+        assertBothReportMismatch(new HttpTransportProvider(), new TcpTransportProvider());
+    }
+
+    private static void assertBothReportMismatch(
+            TransportProvider clientProvider, TransportProvider serverProvider)
+            throws InterruptedException {
+        Member client = new Member(1);
+        Member server = new Member(2);
+        try (Transport a = clientProvider.open(client, client);
+                Transport b = serverProvider.open(server, server)) {
+            a.putPeer(new Peer(2, List.of(server.url(b))));
+            Rejection onClient = client.rejections.take();
+            assertEquals(RejectionReason.OTHER_TRANSPORT, onClient.reason);
+            assertEquals(2, onClient.memberId);
+            assertTrue(onClient.text.contains("\"" + clientProvider.name() + "\""), onClient.text);
+            assertTrue(onClient.text.contains("same --transport"), onClient.text);
+            Rejection onServer = server.rejections.take();
+            assertEquals(RejectionReason.OTHER_TRANSPORT, onServer.reason);
+            assertTrue(onServer.text.contains("\"" + serverProvider.name() + "\""), onServer.text);
+            assertTrue(onServer.text.contains("same --transport"), onServer.text);
+            assertTrue(a.connectedSince(2).isEmpty());
+        }
+    }
+
+    private record Rejection(long memberId, RejectionReason reason, String text) {}
+
+    private record Member(long id, BlockingQueue<Rejection> rejections)
+            implements TransportEnv, TransportHandler {
+        Member(long id) {
+            this(id, new LinkedBlockingQueue<>());
+        }
+
+        String url(Transport transport) {
+            return "http://localhost:" + transport.addresses().getFirst().getPort();
+        }
+
+        @Override
+        public long clusterId() {
+            return 0xc1;
+        }
+
+        @Override
+        public Peer self() {
+            return new Peer(id, List.of("http://localhost:1"));
+        }
+
+        @Override
+        public String version() {
+            return "3.7.1";
+        }
+
+        @Override
+        public List<InetSocketAddress> listenAddresses() {
+            return List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        }
+
+        @Override
+        public Settings settings() {
+            return new Settings("transport", Map.of());
+        }
+
+        @Override
+        public Optional<TransportTls> tls() {
+            return Optional.empty();
+        }
+
+        @Override
+        public TransportMetrics metrics() {
+            return TransportMetrics.NONE;
+        }
+
+        @Override
+        public Optional<RejectionReason> admit(Peer from) {
+            throw new AssertionError("nobody can come in");
+        }
+
+        @Override
+        public void onMessage(long from, byte[] message) {
+            throw new AssertionError("nobody can send");
+        }
+
+        @Override
+        public void onSnapshot(long from, byte[] header, InputStream body) {
+            throw new AssertionError("nobody can send");
+        }
+
+        @Override
+        public void onUnreachable(long to) {}
+
+        @Override
+        public void onRejected(long memberId, RejectionReason reason, String explanation) {
+            rejections.add(new Rejection(memberId, reason, explanation));
+        }
+    }
+}

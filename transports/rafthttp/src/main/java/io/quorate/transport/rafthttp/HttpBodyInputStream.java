@@ -1,0 +1,97 @@
+package io.quorate.transport.rafthttp;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import org.apache.hc.core5.http.MalformedChunkCodingException;
+import org.apache.hc.core5.http.MessageConstraintException;
+import org.apache.hc.core5.http.config.Http1Config;
+import org.apache.hc.core5.http.impl.io.ChunkedInputStream;
+import org.apache.hc.core5.http.impl.io.ContentLengthInputStream;
+
+import java.io.EOFException;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.ProtocolException;
+
+/**
+ * The body behind a head, of a stated length or in chunks (RFC 9112 §6, §7.1). It ends only where
+ * the sender says so; a connection that ends earlier is an error. One thread reads it.
+ */
+final class HttpBodyInputStream extends InputStream {
+    private static final int MAX_TEXT_BYTES = 4 << 10;
+    private static final Http1Config TRAILER_LIMITS =
+            Http1Config.custom()
+                    .setMaxHeaderCount(HttpMessageHead.MAX_FIELDS + 1)
+                    .setMaxLineLength(HttpMessageHead.MAX_LINE_BYTES)
+                    .build();
+
+    private final InputStream content;
+    private final byte[] singleByte = new byte[1];
+    private long bytesRead;
+
+    HttpBodyInputStream(HttpMessageHead head, InputStream in) throws IOException {
+        String coding = head.field("Transfer-Encoding");
+        String length = head.field("Content-Length");
+        InputStream source = new FailAtEnd(in);
+        if (coding.isEmpty()) {
+            content =
+                    new ContentLengthInputStream(
+                            HttpMessageHead.unbuffered(), source, parseSize(length));
+        } else if (coding.equalsIgnoreCase("chunked") && length.isEmpty()) {
+            content = new ChunkedInputStream(HttpMessageHead.unbuffered(), source, TRAILER_LIMITS);
+        } else {
+            throw new ProtocolException("a body must have either a length or plain chunks");
+        }
+    }
+
+    long bytesRead() {
+        return bytesRead;
+    }
+
+    /** Reads a body that is a sentence at most. */
+    String readText() throws IOException {
+        return new String(readNBytes(MAX_TEXT_BYTES), UTF_8).strip();
+    }
+
+    @Override
+    public int read() throws IOException {
+        return read(singleByte, 0, 1) < 0 ? -1 : singleByte[0] & 0xff;
+    }
+
+    @Override
+    public int read(byte[] target, int offset, int length) throws IOException {
+        if (length == 0) return 0;
+        try {
+            int read = content.read(target, offset, length);
+            if (read > 0) bytesRead += read;
+            return read;
+        } catch (MalformedChunkCodingException | MessageConstraintException e) {
+            throw new ProtocolException(e.getMessage());
+        }
+    }
+
+    private static long parseSize(String digits) throws ProtocolException {
+        try {
+            long size = digits.isEmpty() ? 0 : Long.parseLong(digits);
+            if (size >= 0) return size;
+        } catch (NumberFormatException e) {
+            // It is refused like a negative one.
+        }
+        throw new ProtocolException("\"" + digits + "\" is no number of bytes");
+    }
+
+    /** Reports every truncation alike; HttpCore would accept a truncated last chunk. */
+    private static final class FailAtEnd extends FilterInputStream {
+        FailAtEnd(InputStream in) {
+            super(in);
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            int read = in.read(target, offset, length);
+            if (read < 0) throw new EOFException("the connection ended inside a body");
+            return read;
+        }
+    }
+}

@@ -1,0 +1,151 @@
+package io.quorate.transport.rafthttp;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.quorate.api.common.MemberUrl;
+
+import org.apache.hc.core5.http.Header;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.MessageConstraintException;
+import org.apache.hc.core5.http.ParseException;
+import org.apache.hc.core5.http.impl.BasicHttpTransportMetrics;
+import org.apache.hc.core5.http.impl.io.AbstractMessageParser;
+import org.apache.hc.core5.http.impl.io.ChunkedOutputStream;
+import org.apache.hc.core5.http.impl.io.SessionInputBufferImpl;
+import org.apache.hc.core5.http.impl.io.SessionOutputBufferImpl;
+import org.apache.hc.core5.http.io.SessionInputBuffer;
+import org.apache.hc.core5.http.message.LazyLineParser;
+import org.apache.hc.core5.util.CharArrayBuffer;
+
+import java.io.EOFException;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.ProtocolException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The head of an HTTP/1.1 request or answer.
+ *
+ * @param line the first one
+ * @param fields by name; those that were read are found in any case of letters
+ */
+record HttpMessageHead(String line, Map<String, String> fields) {
+    /** No line is longer, so that a reader can go back over the first. */
+    static final int MAX_LINE_BYTES = 8 << 10;
+
+    static final int MAX_FIELDS = 64;
+    private static final int CHUNK_HEADER_BYTES = 32;
+
+    static HttpMessageHead request(String method, String path, MemberUrl url) {
+        return new HttpMessageHead(
+                method + " " + path + " HTTP/1.1", Map.of("Host", url.authority()));
+    }
+
+    /** The reason behind the status is left empty (RFC 9112 §4). */
+    static HttpMessageHead response(int status) {
+        return new HttpMessageHead("HTTP/1.1 " + status + " ", Map.of());
+    }
+
+    /** The same with one more field. */
+    HttpMessageHead with(String name, Object value) {
+        Map<String, String> extended = new LinkedHashMap<>(fields);
+        extended.put(name, value.toString());
+        return new HttpMessageHead(line, extended);
+    }
+
+    /** The value of a field; empty for none. */
+    String field(String name) {
+        return fields.getOrDefault(name, "");
+    }
+
+    /** The status of an answer; 0 when this is none. */
+    int status() {
+        if (!line.startsWith("HTTP/1.")) return 0;
+        var buffer = new CharArrayBuffer(line.length());
+        buffer.append(line);
+        try {
+            return LazyLineParser.INSTANCE.parseStatusLine(buffer).getStatusCode();
+        } catch (ParseException | IllegalArgumentException e) {
+            return 0;
+        }
+    }
+
+    byte[] bytes() {
+        StringBuilder text = new StringBuilder(line).append("\r\n");
+        fields.forEach((name, value) -> text.append(name + ": " + value + "\r\n"));
+        return text.append("\r\n").toString().getBytes(ISO_8859_1);
+    }
+
+    /**
+     * Writes this head and returns the stream for a chunked body. The caller ends a complete body
+     * with {@code finish} and {@code flush}, and never closes the stream: that would mark a
+     * truncated body as complete.
+     */
+    ChunkedOutputStream writeChunked(OutputStream out) throws IOException {
+        out.write(with("Transfer-Encoding", "chunked").bytes());
+        var buffer = new SessionOutputBufferImpl(CHUNK_HEADER_BYTES);
+        return new ChunkedOutputStream(buffer, out, PeerConnection.BUFFER_BYTES);
+    }
+
+    static HttpMessageHead read(InputStream in) throws IOException {
+        String line = readLine(in);
+        Map<String, String> fields = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        try {
+            for (Header header :
+                    AbstractMessageParser.parseHeaders(
+                            unbuffered(),
+                            new TextInput(in),
+                            MAX_FIELDS + 1,
+                            MAX_LINE_BYTES,
+                            LazyLineParser.INSTANCE)) {
+                fields.merge(header.getName(), header.getValue(), (a, b) -> a + "," + b);
+            }
+        } catch (HttpException | MessageConstraintException e) {
+            throw new ProtocolException(e.getMessage());
+        }
+        return new HttpMessageHead(line, fields);
+    }
+
+    static String readLine(InputStream in) throws IOException {
+        var line = new CharArrayBuffer(64);
+        try {
+            unbuffered().readLine(line, new TextInput(in));
+        } catch (MessageConstraintException e) {
+            throw new ProtocolException("a line of more than " + MAX_LINE_BYTES + " bytes");
+        }
+        return line.toString().stripTrailing();
+    }
+
+    /**
+     * Returns an HttpCore input buffer that never reads ahead. The connection has its own buffer,
+     * which it hands over to the peer port's HTTP server for requests other than Raft's.
+     */
+    static SessionInputBuffer unbuffered() {
+        return new SessionInputBufferImpl(
+                new BasicHttpTransportMetrics(), 1, 0, MAX_LINE_BYTES, null);
+    }
+
+    /** Fails at the end of the stream, and at the first byte of a binary protocol such as TLS. */
+    private static final class TextInput extends FilterInputStream {
+        TextInput(InputStream in) {
+            super(in);
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            int next = in.read();
+            if (next < 0) throw new EOFException("the other side closed the connection");
+            if (next < ' ' && next != '\r' && next != '\n' && next != '\t') {
+                throw new ProtocolException(
+                        "bytes that are not HTTP; use the same scheme (http or https) and the same"
+                                + " --transport for all members");
+            }
+            target[offset] = (byte) next;
+            return 1;
+        }
+    }
+}

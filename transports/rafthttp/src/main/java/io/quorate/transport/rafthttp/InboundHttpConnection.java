@@ -1,0 +1,276 @@
+package io.quorate.transport.rafthttp;
+
+import static java.lang.System.Logger.Level.DEBUG;
+import static java.lang.System.Logger.Level.WARNING;
+import static java.net.HttpURLConnection.HTTP_BAD_METHOD;
+import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
+import static java.net.HttpURLConnection.HTTP_FORBIDDEN;
+import static java.net.HttpURLConnection.HTTP_GONE;
+import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
+import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
+import static java.net.HttpURLConnection.HTTP_NO_CONTENT;
+import static java.net.HttpURLConnection.HTTP_OK;
+import static java.net.HttpURLConnection.HTTP_PRECON_FAILED;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.quorate.spi.transport.HttpFallback;
+import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.RejectionReason;
+import io.quorate.transport.common.PeerRejectedException;
+import io.quorate.transport.common.PeerTls;
+import io.quorate.transport.common.SocketDeadlines;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.ProtocolException;
+import java.net.Socket;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.LongFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * One connection that somebody made to this member. Requests below {@code /raft} are answered here.
+ * The first other one takes the connection to the server's pages for good, which suits etcd: it
+ * keeps its connections for pages apart from those for raft.
+ */
+final class InboundHttpConnection implements Runnable {
+    private static final System.Logger LOG = System.getLogger("io.quorate.transport.rafthttp");
+    private static final Pattern REQUEST = Pattern.compile("([A-Z]+) (\\S+) HTTP/1\\.[01]");
+    private static final String STREAM_PREFIX = "/raft/stream/";
+
+    private final TransportContext local;
+    private final Socket raw;
+    private final boolean secure;
+    private final LongFunction<Optional<RemotePeer>> remotes;
+
+    // Both belong to the thread that runs this.
+    private Socket socket;
+    private PeerConnection connection;
+
+    InboundHttpConnection(
+            TransportContext local,
+            Socket raw,
+            boolean secure,
+            LongFunction<Optional<RemotePeer>> remotes) {
+        this.local = local;
+        this.raw = raw;
+        this.secure = secure;
+        this.remotes = remotes;
+    }
+
+    /** Any thread. */
+    void close() {
+        PeerConnection.closeQuietly(raw);
+    }
+
+    @Override
+    public void run() {
+        try (raw;
+                PeerConnection accepted = accept()) {
+            connection = accepted;
+            try {
+                while (serveRequest()) {}
+            } catch (ProtocolException e) {
+                // Without the headers of a member: the sender may be none.
+                respondAndClose(HttpMessageHead.response(HTTP_BAD_REQUEST), e.getMessage());
+            }
+        } catch (IOException e) {
+            LOG.log(
+                    DEBUG,
+                    () -> "connection from " + raw.getRemoteSocketAddress() + " ended: " + e);
+        }
+    }
+
+    private PeerConnection accept() throws IOException {
+        try (var _ =
+                local.deadlines()
+                        .closeAfter(raw, local.settings().connectTimeout().multipliedBy(2))) {
+            raw.setTcpNoDelay(true);
+            socket = secure ? PeerTls.accept(local.env(), raw) : raw;
+            return new PeerConnection(local, raw, socket);
+        }
+    }
+
+    /** Whether another request may follow. */
+    private boolean serveRequest() throws IOException {
+        Matcher line;
+        Optional<HttpMessageHead> raftRequest;
+        try (var _ = deadline()) {
+            line = peekLine();
+            raftRequest =
+                    isRaftPath(line.group(2))
+                            ? Optional.of(HttpMessageHead.read(connection.in()))
+                            : Optional.empty();
+        }
+        if (raftRequest.isEmpty()) return delegateToFallback();
+        HttpMessageHead request = raftRequest.get();
+        try {
+            return serve(line.group(1), line.group(2), request)
+                    && !request.field("Connection").equalsIgnoreCase("close");
+        } catch (PeerRejectedException e) {
+            local.handler().onRejected(PeerHeaders.senderId(request), e.reason(), e.getMessage());
+            return reject(e.reason(), line.group(2));
+        }
+    }
+
+    private Matcher peekLine() throws IOException {
+        InputStream in = connection.in();
+        in.mark(HttpMessageHead.MAX_LINE_BYTES);
+        try {
+            Matcher line = REQUEST.matcher(HttpMessageHead.readLine(in));
+            if (!line.matches()) {
+                throw new ProtocolException(
+                        "no request of HTTP/1.1; start all members of a cluster with the same"
+                                + " --transport");
+            }
+            in.reset();
+            return line;
+        } catch (ProtocolException e) {
+            local.handler()
+                    .onRejected(
+                            0,
+                            RejectionReason.OTHER_TRANSPORT,
+                            "this member uses the transport \"rafthttp\", but %s sent %s"
+                                    .formatted(
+                                            raw.getInetAddress().getHostAddress(), e.getMessage()));
+            throw e;
+        }
+    }
+
+    private static boolean isRaftPath(String path) {
+        return switch (path) {
+            case Pipeline.MESSAGE_PATH, Pipeline.PROBE_PATH, SnapshotUpload.PATH -> true;
+            default -> path.startsWith(STREAM_PREFIX);
+        };
+    }
+
+    private boolean delegateToFallback() throws IOException {
+        Optional<HttpFallback> fallback = local.env().httpFallback();
+        if (fallback.isPresent()) {
+            connection.disableReadTimeout();
+            fallback.get().serve(connection.in(), socket.getOutputStream());
+        }
+        return false;
+    }
+
+    private boolean serve(String method, String path, HttpMessageHead request) throws IOException {
+        // After DNS rebinding a page can set a member's headers, but cannot omit these two.
+        if (!request.field("Origin").isEmpty() || !request.field("Accept-Language").isEmpty()) {
+            return respondAndClose(
+                    HttpMessageHead.response(HTTP_BAD_REQUEST),
+                    "peer URLs do not serve browsers; use a client URL");
+        }
+        boolean isPost = path.equals(Pipeline.MESSAGE_PATH) || path.equals(SnapshotUpload.PATH);
+        String allowed = isPost ? "POST" : "GET";
+        if (!method.equals(allowed)) {
+            return respondAndClose(
+                    HttpMessageHead.response(HTTP_BAD_METHOD).with("Allow", allowed),
+                    "Method Not Allowed");
+        }
+        HttpBodyInputStream body = connection.body(request);
+        return switch (path) {
+            case Pipeline.PROBE_PATH -> serveProbe(body);
+            case Pipeline.MESSAGE_PATH -> serveMessage(admit(request), body);
+            case SnapshotUpload.PATH -> serveSnapshot(admit(request), body);
+            default -> serveStream(admit(request), path);
+        };
+    }
+
+    /** The id of the sender, if it is let in. */
+    private long admit(HttpMessageHead request) throws IOException {
+        PeerHeaders.requireSameCluster(local, request);
+        PeerHeaders.requireThisMember(local, request);
+        Peer sender = PeerHeaders.sender(request);
+        Optional<RejectionReason> rejection = local.handler().admit(sender);
+        if (rejection.isEmpty()) return sender.memberId();
+        throw new PeerRejectedException(
+                rejection.get(),
+                "member %x does not let member %x in: %s"
+                        .formatted(local.id(), sender.memberId(), rejection.get()));
+    }
+
+    private boolean serveProbe(HttpBodyInputStream body) throws IOException {
+        respond(
+                HttpMessageHead.response(HTTP_OK),
+                "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}");
+        return body.read() < 0;
+    }
+
+    private boolean serveMessage(long from, HttpBodyInputStream body) throws IOException {
+        byte[] message = body.readNBytes(RaftMessageFraming.MAX_MESSAGE_BYTES);
+        if (body.read() >= 0) throw RaftMessageFraming.tooLarge();
+        local.deliver(from, message);
+        return respondNoContent();
+    }
+
+    private boolean serveSnapshot(long from, HttpBodyInputStream body) throws IOException {
+        byte[] header =
+                RaftMessageFraming.read(
+                        new DataInputStream(body), RaftMessageFraming.MAX_MESSAGE_BYTES);
+        try {
+            local.handler().onSnapshot(from, header, body);
+            if (body.read() >= 0) throw new IOException("it was not read to its end");
+        } catch (IOException | RuntimeException e) {
+            local.metrics().receiveFailed(from);
+            // A leader of etcd logs the status alone, so the reason must stand here.
+            LOG.log(
+                    WARNING,
+                    "a snapshot of peer %x was not taken: %s".formatted(from, e.getMessage()));
+            return respondAndClose(HTTP_INTERNAL_ERROR, String.valueOf(e.getMessage()));
+        } finally {
+            local.metrics().received(from, body.bytesRead());
+        }
+        return respondNoContent();
+    }
+
+    private boolean serveStream(long from, String path) throws IOException {
+        Optional<StreamType> streamType =
+                Stream.of(StreamType.values())
+                        .filter(type -> type.path(from).equals(path))
+                        .findAny();
+        if (streamType.isEmpty()) return respondAndClose(HTTP_NOT_FOUND, "invalid path");
+        Optional<RemotePeer> remote = remotes.apply(from);
+        if (remote.isEmpty()) return respondAndClose(HTTP_NOT_FOUND, "error sender not found");
+        remote.get().serveStream(streamType.get(), connection);
+        return false;
+    }
+
+    private boolean reject(RejectionReason reason, String path) throws IOException {
+        int removedStatus = path.startsWith(STREAM_PREFIX) ? HTTP_GONE : HTTP_FORBIDDEN;
+        int status = reason == RejectionReason.REMOVED ? removedStatus : HTTP_PRECON_FAILED;
+        return respondAndClose(status, PeerHeaders.rejectionBody(reason));
+    }
+
+    private boolean respondNoContent() throws IOException {
+        connection.send(PeerHeaders.response(local, HTTP_NO_CONTENT), new byte[0]);
+        return true;
+    }
+
+    private boolean respondAndClose(int status, String text) throws IOException {
+        return respondAndClose(PeerHeaders.response(local, status), text);
+    }
+
+    /** Answers a request whose body may be unread, so that none can follow. */
+    private boolean respondAndClose(HttpMessageHead head, String text) throws IOException {
+        try (var _ = deadline()) {
+            respond(head.with("Connection", "close"), text);
+            socket.shutdownOutput();
+            connection.awaitPeerClose();
+        }
+        return false;
+    }
+
+    private void respond(HttpMessageHead head, String text) throws IOException {
+        connection.send(
+                head.with("Content-Type", "text/plain; charset=utf-8"),
+                (text + "\n").getBytes(UTF_8));
+    }
+
+    private SocketDeadlines.Handle deadline() {
+        return local.deadlines().closeAfter(raw, local.settings().idleTimeout());
+    }
+}

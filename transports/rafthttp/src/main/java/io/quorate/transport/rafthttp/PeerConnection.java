@@ -1,0 +1,175 @@
+package io.quorate.transport.rafthttp;
+
+import static java.net.HttpURLConnection.HTTP_NO_CONTENT;
+
+import io.quorate.api.common.HostLookup;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.transport.common.PeerTls;
+import io.quorate.transport.common.SocketDeadlines;
+
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.Closeable;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+
+import javax.net.ssl.SSLException;
+
+/**
+ * A socket to or from a peer, with buffers. A read or a write that gets nowhere for the idle
+ * time-out fails. One thread reads, one writes, and any may close it.
+ */
+final class PeerConnection implements Closeable {
+    static final int BUFFER_BYTES = 32 << 10;
+
+    private final Socket raw;
+    private final Socket socket;
+    private final InputStream in;
+    private final OutputStream out;
+    private final SocketDeadlines.Handle watchdog;
+
+    /** Counts beginnings and ends of writes, so it is odd during one. */
+    private final AtomicLong writeSteps = new AtomicLong();
+
+    private volatile long lastSeenWriteSteps;
+
+    /**
+     * @param socket the socket above TLS, or {@code raw} once more
+     */
+    PeerConnection(TransportContext local, Socket raw, Socket socket) throws IOException {
+        Duration idle = local.settings().idleTimeout();
+        raw.setSoTimeout((int) idle.toMillis());
+        this.raw = raw;
+        this.socket = socket;
+        this.in = new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES);
+        this.out =
+                new BufferedOutputStream(
+                        new ProgressTrackingOutputStream(socket.getOutputStream()), BUFFER_BYTES);
+        this.watchdog = local.deadlines().repeat(idle, this::closeIfWriteStalled);
+    }
+
+    /** Tries the addresses of the host in turn: a peer may listen at one of them only. */
+    static PeerConnection dial(TransportContext local, MemberUrl url) throws IOException {
+        IOException first = null;
+        for (InetAddress address : HostLookup.addresses(url.host())) {
+            try {
+                return dial(local, url, address);
+            } catch (SocketException | SocketTimeoutException e) {
+                if (first == null) first = e;
+            }
+        }
+        throw first;
+    }
+
+    private static PeerConnection dial(TransportContext local, MemberUrl url, InetAddress address)
+            throws IOException {
+        Duration timeout = local.settings().connectTimeout();
+        Socket raw = new Socket();
+        try (var _ = local.deadlines().closeAfter(raw, timeout.multipliedBy(2))) {
+            raw.setTcpNoDelay(true);
+            raw.connect(new InetSocketAddress(address, url.port()), (int) timeout.toMillis());
+            return new PeerConnection(
+                    local, raw, PeerTls.connect(local.env(), raw, url, List.of()));
+        } catch (IOException | RuntimeException e) {
+            raw.close();
+            throw e;
+        }
+    }
+
+    InputStream in() {
+        return in;
+    }
+
+    OutputStream out() {
+        return out;
+    }
+
+    /** Sends a head with a body of known length. */
+    void send(HttpMessageHead head, byte[] body) throws IOException {
+        out.write(
+                (head.status() == HTTP_NO_CONTENT ? head : head.with("Content-Length", body.length))
+                        .bytes());
+        out.write(body);
+        out.flush();
+    }
+
+    /** Sends a request, and reads the head of the answer. */
+    HttpMessageHead exchange(HttpMessageHead request, byte[] body) throws IOException {
+        try {
+            send(request, body);
+            return HttpMessageHead.read(in);
+        } catch (SocketException | SSLException e) {
+            throw PeerTls.explainFailure(socket, e);
+        }
+    }
+
+    HttpBodyInputStream body(HttpMessageHead head) throws IOException {
+        return new HttpBodyInputStream(head, in);
+    }
+
+    /** Lets reads wait for as long as TCP finds the other side there. */
+    void disableReadTimeout() throws IOException {
+        raw.setKeepAlive(true);
+        raw.setSoTimeout(0);
+    }
+
+    /** Lets writes wait until somebody closes the connection. */
+    void disableWriteTimeout() {
+        watchdog.close();
+    }
+
+    /** Reads until the other side has gone; closing earlier may take back what was said last. */
+    void awaitPeerClose() {
+        try {
+            in.transferTo(OutputStream.nullOutputStream());
+        } catch (IOException e) {
+            // That is an end too.
+        }
+    }
+
+    private void closeIfWriteStalled() {
+        long now = writeSteps.get();
+        if (now % 2 == 1 && now == lastSeenWriteSteps) close();
+        lastSeenWriteSteps = now;
+    }
+
+    @Override
+    public void close() {
+        watchdog.close();
+        closeQuietly(raw);
+    }
+
+    static void closeQuietly(Socket socket) {
+        try {
+            socket.close();
+        } catch (IOException e) {
+            // It is of no use any more, which is all that was wanted.
+        }
+    }
+
+    /** Writes piece by piece, so that a large message on a slow link shows progress. */
+    private final class ProgressTrackingOutputStream extends FilterOutputStream {
+        ProgressTrackingOutputStream(OutputStream socket) {
+            super(socket);
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            for (int written = 0; written < length; written += BUFFER_BYTES) {
+                writeSteps.incrementAndGet();
+                super.out.write(bytes, offset + written, Math.min(BUFFER_BYTES, length - written));
+                writeSteps.incrementAndGet();
+            }
+        }
+    }
+}

@@ -1,0 +1,165 @@
+package io.quorate.transport.rafthttp;
+
+import static java.net.HttpURLConnection.HTTP_GONE;
+import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
+import static java.net.HttpURLConnection.HTTP_OK;
+import static java.net.HttpURLConnection.HTTP_PRECON_FAILED;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.RejectionReason;
+import io.quorate.transport.common.PeerRejectedException;
+import io.quorate.transport.common.PeerUrls;
+
+import java.io.IOException;
+import java.net.ProtocolException;
+import java.util.List;
+
+/**
+ * The headers by which members say what they are (PE-11), and the answers by which they refuse each
+ * other (PE-12, PE-13).
+ */
+final class PeerHeaders {
+    private static final String CLUSTER = "X-Etcd-Cluster-ID";
+    private static final String FROM = "X-Server-From";
+    private static final String TO = "X-Raft-To";
+    private static final String VERSION = "X-Server-Version";
+    private static final String MIN_CLUSTER_VERSION = "X-Min-Cluster-Version";
+    private static final String URLS = "X-PeerURLs";
+
+    private PeerHeaders() {}
+
+    /** A request of this member to a peer. */
+    static HttpMessageHead request(
+            TransportContext local, String method, String path, long to, MemberUrl url) {
+        List<String> urls = PeerUrls.advertised(local.env().self());
+        return withClusterHeaders(local, HttpMessageHead.request(method, path, url))
+                .with(FROM, Long.toHexString(local.id()))
+                .with(TO, Long.toHexString(to))
+                .with(MIN_CLUSTER_VERSION, major(local.env().version()) + ".0.0")
+                .with(URLS, String.join(",", urls));
+    }
+
+    /** An answer of this member. */
+    static HttpMessageHead response(TransportContext local, int status) {
+        return withClusterHeaders(local, HttpMessageHead.response(status));
+    }
+
+    private static HttpMessageHead withClusterHeaders(
+            TransportContext local, HttpMessageHead head) {
+        return head.with(CLUSTER, cluster(local)).with(VERSION, local.env().version());
+    }
+
+    /** The member that makes a request, as it describes itself. */
+    static Peer sender(HttpMessageHead request) throws ProtocolException {
+        try {
+            long id = Long.parseUnsignedLong(request.field(FROM), 16);
+            Peer sender = new Peer(id, List.of(request.field(URLS).split(",")));
+            if (id != 0 && !PeerUrls.valid(sender).isEmpty()) return sender;
+        } catch (IllegalArgumentException e) {
+            // It is refused like one that names nothing.
+        }
+        throw new ProtocolException("a member names itself by " + FROM + " and " + URLS);
+    }
+
+    /** Refuses a request or an answer from another cluster or another major release. */
+    static void requireSameCluster(TransportContext local, HttpMessageHead head)
+            throws PeerRejectedException {
+        String version = head.field(VERSION);
+        if (!major(version).equals(major(local.env().version()))) {
+            throw incompatibleVersion(local, head);
+        }
+        if (!head.field(CLUSTER).equals(cluster(local))) {
+            throw new PeerRejectedException(
+                    RejectionReason.CLUSTER_ID_MISMATCH,
+                    "the peer belongs to cluster %s, but member %x to cluster %s; check the peer URLs and --initial-cluster-token of both, and whether one has the data directory of another cluster"
+                            .formatted(head.field(CLUSTER), local.id(), cluster(local)));
+        }
+    }
+
+    /** Refuses a request that is meant for another member. The posts of etcd name none. */
+    static void requireThisMember(TransportContext local, HttpMessageHead request)
+            throws PeerRejectedException {
+        String to = request.field(TO);
+        if (to.isEmpty() || to.equals(Long.toHexString(local.id()))) return;
+        throw new PeerRejectedException(
+                RejectionReason.MEMBER_ID_MISMATCH,
+                "the peer looks for member %s, but at this address is member %x; check the peer URLs in the member list"
+                        .formatted(to, local.id()));
+    }
+
+    /** The id that a request names, for the log; 0 for none. */
+    static long senderId(HttpMessageHead request) {
+        String id = request.field(FROM);
+        return id.matches("\\p{XDigit}{1,16}") ? Long.parseUnsignedLong(id, 16) : 0;
+    }
+
+    /** The body of a refusal; etcd compares it letter by letter. */
+    static String rejectionBody(RejectionReason reason) {
+        return switch (reason) {
+            case CLUSTER_ID_MISMATCH -> "cluster ID mismatch";
+            case MEMBER_ID_MISMATCH -> "to field mismatch";
+            case REMOVED -> "removed member";
+            case INCOMPATIBLE_VERSION, OTHER_TRANSPORT -> "incompatible version";
+        };
+    }
+
+    /**
+     * Judges the answer to a request for a stream. It returns if the peer gives the stream, or
+     * would if it had heard of this member (PE-14).
+     *
+     * @throws PeerRejectedException when one of the two does not want to talk to the other
+     */
+    static void checkStreamResponse(
+            TransportContext local,
+            HttpMessageHead response,
+            HttpBodyInputStream body,
+            MemberUrl url)
+            throws IOException {
+        if (response.field(CLUSTER).isEmpty()) {
+            throw new PeerRejectedException(
+                    RejectionReason.OTHER_TRANSPORT,
+                    "the server at %s answers \"%s\" and does not speak etcd's peer protocol; start all members of a cluster with the same --transport, and check the peer URL and its scheme"
+                            .formatted(url, response.line()));
+        }
+        requireSameCluster(local, response);
+        switch (response.status()) {
+            case HTTP_OK, HTTP_NOT_FOUND -> {}
+            case HTTP_GONE ->
+                    throw new PeerRejectedException(
+                            RejectionReason.REMOVED,
+                            "the peer says that member %x was removed from the cluster"
+                                    .formatted(local.id()));
+            case HTTP_PRECON_FAILED -> {
+                if (!body.readText().equals(rejectionBody(RejectionReason.MEMBER_ID_MISMATCH))) {
+                    throw incompatibleVersion(local, response);
+                }
+                throw new PeerRejectedException(
+                        RejectionReason.MEMBER_ID_MISMATCH,
+                        "another member listens at %s; check the peer URLs in the member list"
+                                .formatted(url));
+            }
+            default -> throw unexpected(response, body.readText());
+        }
+    }
+
+    static IOException unexpected(HttpMessageHead response, String text) {
+        return new IOException("the peer answers " + response.status() + ": " + text);
+    }
+
+    private static PeerRejectedException incompatibleVersion(
+            TransportContext local, HttpMessageHead head) {
+        return new PeerRejectedException(
+                RejectionReason.INCOMPATIBLE_VERSION,
+                "the peer runs release \"%s\", which does not go together with release %s of member %x; run releases of one major version"
+                        .formatted(head.field(VERSION), local.env().version(), local.id()));
+    }
+
+    private static String cluster(TransportContext local) {
+        return Long.toHexString(local.env().clusterId());
+    }
+
+    private static String major(String version) {
+        return version.split("\\.", 2)[0];
+    }
+}

@@ -1,0 +1,151 @@
+package io.quorate.transport.rafthttp;
+
+import static java.lang.System.Logger.Level.INFO;
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.SnapshotBody;
+import io.quorate.transport.common.PeerUrls;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/**
+ * One peer and the ways to it. A message takes the stream of its kind, else the stream for all
+ * messages, else the pipeline.
+ *
+ * <p>The peer counts as connected from when it asks for a stream or answers a probe, until the
+ * pipeline fails. A stream cannot tell that its reader has fallen silent. Any thread.
+ */
+final class RemotePeer {
+    private static final System.Logger LOG = System.getLogger("io.quorate.transport.rafthttp");
+
+    private final TransportContext local;
+    private final Peer peer;
+    private final List<MemberUrl> urls;
+    private final long id;
+    private final Pipeline pipeline;
+    private final List<ReconnectingDialer> readerDialers;
+    private final Map<StreamType, StreamWriter> writers = new ConcurrentHashMap<>();
+    private final Set<SnapshotUpload> snapshots = ConcurrentHashMap.newKeySet();
+    private volatile boolean dropping;
+
+    // Written under the monitor, which is never held while the handler is called.
+    private volatile OptionalLong connectedSince = OptionalLong.empty();
+    private volatile boolean closed;
+
+    RemotePeer(TransportContext local, Peer peer) {
+        this.local = local;
+        this.peer = peer;
+        this.urls = PeerUrls.dialable(peer, false);
+        this.id = peer.memberId();
+        this.pipeline = new Pipeline(local, id, this::onConnected, this::onFailure);
+        this.readerDialers =
+                List.of(
+                        startReader(StreamType.MESSAGES, pipeline::setAdmittedUrl),
+                        startReader(StreamType.APPENDS, url -> {}));
+        start("peer-to-", pipeline);
+    }
+
+    private ReconnectingDialer startReader(
+            StreamType streamType, Consumer<Optional<MemberUrl>> onAttempt) {
+        var dialer = new ReconnectingDialer(local);
+        start(
+                "peer-" + streamType.name().toLowerCase(Locale.ROOT) + "-of-",
+                new StreamReader(local, peer, urls, streamType, dialer, onAttempt));
+        return dialer;
+    }
+
+    private void start(String name, Runnable task) {
+        Thread.ofPlatform().daemon().name(name + Long.toHexString(id)).start(task);
+    }
+
+    Peer peer() {
+        return peer;
+    }
+
+    OptionalLong connectedSince() {
+        return connectedSince;
+    }
+
+    void send(byte[] message) {
+        StreamWriter writer =
+                RaftMessageFraming.hasType(RaftMessageFraming.APPEND, message)
+                        ? writers.get(StreamType.APPENDS)
+                        : null;
+        if (writer == null) writer = writers.get(StreamType.MESSAGES);
+        boolean dropped = !(writer == null ? pipeline.offer(message) : writer.offer(message));
+        if (dropped) local.metrics().sendFailed(id, 1);
+        // Raft hears of it once for each run of drops.
+        if (dropped == dropping) return;
+        dropping = dropped;
+        if (dropped && connectedSince.isPresent()) local.handler().onUnreachable(id);
+    }
+
+    CompletableFuture<Void> sendSnapshot(byte[] header, SnapshotBody body) {
+        var upload = new SnapshotUpload(local, peer, urls, header);
+        snapshots.add(upload);
+        if (closed) upload.cancel();
+        return CompletableFuture.runAsync(
+                        () -> upload.send(body), task -> start("snapshot-to-", task))
+                .whenComplete((done, thrown) -> snapshots.remove(upload));
+    }
+
+    /** Writes a stream that the peer asks for, in the place of an older one, until it ends. */
+    void serveStream(StreamType streamType, PeerConnection connection) throws IOException {
+        var writer = new StreamWriter(local, id, streamType, connection);
+        onConnected();
+        StreamWriter previous = writers.put(streamType, writer);
+        if (previous != null) previous.close();
+        readerDialers.forEach(ReconnectingDialer::wake);
+        try {
+            // After the put, so that either this or end() sees the other.
+            if (!closed) writer.write();
+        } finally {
+            writers.remove(streamType, writer);
+            writer.close();
+            if (!closed) local.handler().onUnreachable(id);
+        }
+    }
+
+    private synchronized void onConnected() {
+        if (closed || connectedSince.isPresent()) return;
+        connectedSince = OptionalLong.of(System.nanoTime());
+        local.metrics().connected(id);
+        LOG.log(INFO, "connected to peer " + Long.toHexString(id));
+    }
+
+    private void onFailure(String reason) {
+        if (disconnect()) {
+            LOG.log(WARNING, "lost the connection to peer " + Long.toHexString(id) + ": " + reason);
+        }
+        if (!closed) local.handler().onUnreachable(id);
+    }
+
+    /** False when the peer was not connected. */
+    private synchronized boolean disconnect() {
+        snapshots.forEach(SnapshotUpload::cancel);
+        if (connectedSince.isEmpty()) return false;
+        connectedSince = OptionalLong.empty();
+        local.metrics().disconnected(id);
+        return true;
+    }
+
+    /** Cuts all connections; their threads end soon after. */
+    synchronized void close() {
+        closed = true;
+        disconnect();
+        pipeline.close();
+        readerDialers.forEach(ReconnectingDialer::close);
+        writers.values().forEach(StreamWriter::close);
+    }
+}

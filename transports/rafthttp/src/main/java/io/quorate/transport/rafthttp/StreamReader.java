@@ -1,0 +1,110 @@
+package io.quorate.transport.rafthttp;
+
+import static java.lang.System.Logger.Level.INFO;
+import static java.lang.System.Logger.Level.WARNING;
+import static java.net.HttpURLConnection.HTTP_OK;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.spi.transport.Peer;
+import io.quorate.transport.common.PeerRejectedException;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Asks a peer for one of its streams and reads it, again and again, on a thread of its own. */
+final class StreamReader implements Runnable {
+    private static final System.Logger LOG = System.getLogger("io.quorate.transport.rafthttp");
+
+    private final TransportContext local;
+    private final Peer peer;
+    private final List<MemberUrl> urls;
+    private final StreamType streamType;
+    private final ReconnectingDialer dialer;
+    private final Consumer<Optional<MemberUrl>> onAttempt;
+    private int failures;
+    private String lastError = "";
+
+    /**
+     * @param onAttempt hears of each attempt: at which URL the peer lets this member in, if it does
+     */
+    StreamReader(
+            TransportContext local,
+            Peer peer,
+            List<MemberUrl> urls,
+            StreamType streamType,
+            ReconnectingDialer dialer,
+            Consumer<Optional<MemberUrl>> onAttempt) {
+        this.local = local;
+        this.peer = peer;
+        this.urls = urls;
+        this.streamType = streamType;
+        this.dialer = dialer;
+        this.onAttempt = onAttempt;
+    }
+
+    @Override
+    public void run() {
+        if (urls.isEmpty()) {
+            onAttempt.accept(Optional.empty());
+            return;
+        }
+        int urlIndex = 0;
+        while (!dialer.isClosed()) {
+            MemberUrl url = urls.get(urlIndex);
+            try (PeerConnection connection = dialer.dial(url)) {
+                readStream(connection, url);
+            } catch (IOException | RuntimeException e) {
+                onAttempt.accept(Optional.empty());
+                if (!dialer.isClosed()) reportFailure(url, e);
+                urlIndex = (urlIndex + 1) % urls.size();
+            }
+            dialer.backOff(++failures);
+        }
+    }
+
+    /** Returns only when the peer has not heard of this member yet. */
+    private void readStream(PeerConnection connection, MemberUrl url) throws IOException {
+        HttpMessageHead request =
+                PeerHeaders.request(
+                        local, "GET", streamType.path(local.id()), peer.memberId(), url);
+        HttpMessageHead response = connection.exchange(request, new byte[0]);
+        HttpBodyInputStream body = connection.body(response);
+        PeerHeaders.checkStreamResponse(local, response, body, url);
+        onAttempt.accept(Optional.of(url));
+        if (response.status() != HTTP_OK) return;
+        failures = 0;
+        lastError = "";
+        StreamType.Decoder decoder = streamType.decoder(body, peer.memberId(), local.id());
+        try {
+            while (true) local.deliver(peer.memberId(), decoder.next());
+        } finally {
+            if (!dialer.isClosed()) local.metrics().receiveFailed(peer.memberId());
+        }
+    }
+
+    /** A peer that is down is nothing to warn of, and no error is worth a line each second. */
+    private void reportFailure(MemberUrl url, Exception e) {
+        if (e instanceof PeerRejectedException rejected) {
+            local.handler().onRejected(peer.memberId(), rejected.reason(), rejected.getMessage());
+            return;
+        }
+        String error = Objects.requireNonNullElse(e.getMessage(), "it has ended");
+        boolean down =
+                e instanceof SocketException
+                        || e instanceof SocketTimeoutException
+                        || e instanceof EOFException;
+        if (down ? lastError.isEmpty() : !error.equals(lastError)) {
+            LOG.log(
+                    down ? INFO : WARNING,
+                    "no stream from peer %x at %s%s: %s"
+                            .formatted(peer.memberId(), url, streamType.path(local.id()), error));
+            lastError = error;
+        }
+    }
+}

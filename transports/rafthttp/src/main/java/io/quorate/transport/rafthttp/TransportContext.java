@@ -1,0 +1,33 @@
+package io.quorate.transport.rafthttp;
+
+import io.quorate.spi.transport.TransportEnv;
+import io.quorate.spi.transport.TransportMetrics;
+import io.quorate.transport.common.GuardedHandler;
+import io.quorate.transport.common.MessageQueue;
+import io.quorate.transport.common.SocketDeadlines;
+import io.quorate.transport.common.TransportSettings;
+
+/** This member, as all parts of its transport share it. */
+record TransportContext(
+        TransportEnv env,
+        TransportSettings settings,
+        GuardedHandler handler,
+        SocketDeadlines deadlines) {
+    long id() {
+        return env.self().memberId();
+    }
+
+    TransportMetrics metrics() {
+        return env.metrics();
+    }
+
+    /** Hands a message to the member. */
+    void deliver(long from, byte[] message) {
+        metrics().received(from, message.length);
+        handler.onMessage(from, message);
+    }
+
+    MessageQueue newQueue() {
+        return new MessageQueue(settings.queueBytes(), settings.queueMessages());
+    }
+}

@@ -1,0 +1,34 @@
+package io.quorate.transport.rafthttp;
+
+import io.quorate.spi.transport.TransportProvider;
+import io.quorate.spi.transport.tck.TransportContract;
+
+import java.util.Map;
+
+final class RaftHttpTransportIT extends TransportContract {
+    @Override
+    protected TransportProvider provider() {
+        return new RaftHttpTransportProvider();
+    }
+
+    @Override
+    protected Map<String, String> shortTimeoutSettings() {
+        return Map.of(
+                "connect-timeout", "2s",
+                "ping-interval", "100ms",
+                "idle-timeout", "2s",
+                "backoff-min", "5ms",
+                "backoff-max", "50ms");
+    }
+
+    @Override
+    protected Map<String, String> smallQueueSettings() {
+        return Map.of("queue-bytes", "1MiB", "ping-interval", "100ms", "backoff-max", "50ms");
+    }
+
+    /** The protocol is etcd's, and has none. */
+    @Override
+    protected boolean hasChecksums() {
+        return false;
+    }
+}

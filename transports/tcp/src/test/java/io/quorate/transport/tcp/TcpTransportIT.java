@@ -1,0 +1,38 @@
+package io.quorate.transport.tcp;
+
+import io.quorate.spi.transport.TransportProvider;
+import io.quorate.spi.transport.tck.TransportContract;
+
+import java.util.Map;
+
+final class TcpTransportIT extends TransportContract {
+    @Override
+    protected TransportProvider provider() {
+        return new TcpTransportProvider();
+    }
+
+    @Override
+    protected Map<String, String> shortTimeoutSettings() {
+        return Map.of(
+                "connect-timeout", "2s",
+                "ping-interval", "100ms",
+                "idle-timeout", "2s",
+                "backoff-min", "5ms",
+                "backoff-max", "50ms");
+    }
+
+    @Override
+    protected Map<String, String> smallQueueSettings() {
+        // Senders write by themselves here. No time-out is to free one that waits for its peer,
+        // and no ping is to make them queue their messages instead.
+        return Map.of(
+                "queue-bytes",
+                "1MiB",
+                "idle-timeout",
+                "10m",
+                "ping-interval",
+                "4m",
+                "backoff-max",
+                "50ms");
+    }
+}
